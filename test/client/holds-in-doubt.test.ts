@@ -125,6 +125,50 @@ test('[LOCK-203] the late result of a put in doubt replaces no later hold', asyn
   assert.deepEqual((await time.until(registry.put('k', 'still mine'))).lock, lock);
 });
 
+/** Leaves a put with `lock` in doubt, and returns while the client's inquiry pauses. */
+async function pausedInDoubt(one: Harness): Promise<void> {
+  const { time, cluster, registry } = one;
+  await inDoubt(one, { type: 'held' }, () => registry.put('k', 'v', { lock: true, timeout: 100 }));
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'lost' : 'served' });
+  await time.advance(20_200);
+  cluster.fateOf = () => ({ type: 'served' });
+}
+
+test('[LOCK-203] the unlock of an older token leaves a put in doubt fenced', async () => {
+  for (const waitMs of [0, 2_000]) {
+    const one = harness();
+    const { time, cluster, registry, another } = one;
+    cluster.raise();
+    const older = (await time.until(registry.put('k', 'first', { lock: true }))).lock!;
+    await time.until(another().breakLock('k', older.token, 'test'));
+    await time.until(failure(registry.put('k', 'reports the loss')));
+    await pausedInDoubt(one);
+    await time.until(failure(registry.unlock('k', older)));
+    await time.advance(waitMs);
+    const { lock } = (await time.until(registry.get('k')))!;
+    await time.until(another().breakLock('k', lock!.token, 'test'));
+    assert.equal((await time.until(failure(registry.put('k', 'stale')))).code, 'not-held');
+  }
+});
+
+test('[LOCK-203] the unlock of a put in doubt ends only its hold', async () => {
+  for (const hasFunction of [true, false]) {
+    const one = harness();
+    const { time, cluster, registry } = one;
+    cluster.raise();
+    await time.until(registry.put('k', 'before'));
+    await pausedInDoubt(one);
+    const lock = (await time.until(registry.get('k')))!.lock!;
+    const options = { session: lock.session };
+    const inner = hasFunction ? await time.until(running(registry, 'k', options)) : undefined;
+    await time.until(registry.unlock('k', lock));
+    await time.advance(2_000);
+    assert.equal(inner?.signal!.aborted ?? false, false);
+    if (inner !== undefined) await time.until(inner.end());
+    assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
+  }
+});
+
 test('[LOCK-203] a put in doubt that did not arrive is cancelled', async () => {
   const { time, registry, deliver } = await putInDoubt({ type: 'lost' });
   await time.advance(1_000);

@@ -83,6 +83,10 @@ export class Fence implements QueueEntryRef {
     return this.#opened?.signal.aborted === true;
   }
 
+  get seemsHeld(): boolean {
+    return this.loss === undefined && !this.wasReported;
+  }
+
   /** Why the lock is lost; undefined while it may be held. */
   get loss(): HoldfastError | undefined {
     return this.hasSessionEnded ? (this.#opened!.signal.reason as HoldfastError) : this.removal;
@@ -137,13 +141,19 @@ export class Fences {
 
   /**
    * Follows `Registry.unlock` with a token: ends the hold of a put, or else those of handles that
-   * are not binding. Returns `surplus` for the `unlock` of a put whose hold has ended already.
+   * are not binding. Returns `surplus` if it must release nothing: the put's hold has ended
+   * already, or is in doubt while a function runs under the lock.
    */
   unlocked({ name, session, token }: QueueEntryRef): 'surplus' | undefined {
-    const inDoubt = this.#withToken(name, ANY_TOKEN);
-    if (inDoubt?.session === session) this.#endHolds(inDoubt);
-    const fence = this.#withToken(name, token);
-    if (fence?.session !== session) return undefined;
+    const fence = this.#withToken(name, token, session);
+    const inDoubt = this.#withToken(name, ANY_TOKEN, session);
+    if (inDoubt !== undefined) {
+      // With any other token, only the put's result shows whether this ends its hold.
+      const isCurrent = fence?.seemsHeld === true && token >= inDoubt.latestToken;
+      if (isCurrent || inDoubt.hasSessionEnded) this.#endHolds(inDoubt);
+      if (isCurrent && fence.functions > 0 && !fence.hasPut) return 'surplus';
+    }
+    if (fence === undefined) return undefined;
     if (fence.unmatchedPuts > 0) {
       fence.unmatchedPuts--;
       if (!fence.hasPut) return 'surplus';
@@ -264,8 +274,9 @@ export class Fences {
     return inDoubt;
   }
 
-  #withToken(name: ByteString, token: FencingToken | undefined): Fence | undefined {
-    return this.#byName.get(name)?.find((one) => one.token === token);
+  #withToken(name: ByteString, token?: FencingToken, session?: SessionId): Fence | undefined {
+    const fences = this.#byName.get(name);
+    return fences?.find((one) => one.token === token && one.session === (session ?? one.session));
   }
 
   /** Whether a write can carry the fence to the cluster. */
