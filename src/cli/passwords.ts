@@ -66,8 +66,10 @@ async function ask(what: string): Promise<Secret> {
     throw usageError(`there is no terminal to ask for the ${what}: ${remedy}`);
   }
   if (hidden === undefined) {
-    // Without an output, readline shows nothing. It closes at Ctrl-C and Ctrl-D.
+    // Without an output, readline shows nothing. It closes at Ctrl-D.
     const terminal = createInterface({ input: stdin, terminal: true, historySize: 0 });
+    // Ctrl-C sends no signal while echo is off, and must also end a login between two prompts.
+    terminal.once('SIGINT', () => (restoreEcho(), stderr.write('\n'), process.exit(INTERRUPTED)));
     hidden = { terminal, lines: terminal[Symbol.asyncIterator]() };
   }
   // Prompt only now that echo is off, so that nothing typed after the prompt is shown.

@@ -202,3 +202,9 @@ test('[CLI-525] pasted passwords all count, and `-` at a terminal asks', async (
   assert.match(dash, /^password of bob: \s+bob, /);
   assert.doesNotMatch(pasted + dash, /third|fourth/);
 });
+
+test('[CLI-525] Ctrl-C after pasted passwords changes nothing', async () => {
+  await typed('fourth\rfifth\rfifth\r\x03', 'user', 'password', 'bob', '--user', 'bob');
+  const login = ['--user', 'bob', '--password-file', file('4', 'fourth')];
+  assert.match(await ok('whoami', ...login), /^bob/);
+});
