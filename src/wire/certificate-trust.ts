@@ -87,9 +87,12 @@ export function whenTrustEnds(
     if (leftMs <= 0) end('its certificate, or an authority above that, has expired');
     else timer = setTimeout(wait, Math.min(leftMs, MAX_WAIT_MS)).unref();
   };
+  const before = fingerprintsOf(tls);
   const forget = tls.onRenewal?.(() => {
     const trusted = fingerprintsOf(tls);
-    if (anchors.length === 0 || anchors.some((anchor) => trusted.has(anchor))) return;
+    const stays = (anchor: string): boolean => trusted.has(anchor);
+    // A chain with a reissued copy of its CA shows no anchor, so any removal may concern it.
+    if (anchors.length > 0 ? anchors.some(stays) : [...before].every(stays)) return;
     end('the authority of its certificate is no longer trusted');
   });
   socket.once('close', () => {

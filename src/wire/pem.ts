@@ -30,6 +30,7 @@ interface Block {
 }
 
 const BLOCK = /(#[ \t]*)?-----BEGIN\s([A-Z0-9\s]+)-----(.*?)(-----END|(?=-----BEGIN)|$)/gs;
+const COMMENTED_BEGIN = /^[ \t]*(?:#|\/\/|;).*-----BEGIN.*/gm;
 const CERTIFICATE_LABEL = /^(?:(?:TRUSTED |X509 )?CERTIFICATE|PKCS7|)$/;
 const KEY_LABELS = ['PRIVATE KEY', 'RSA PRIVATE KEY', 'EC PRIVATE KEY'];
 /** Escapes by their last character. All others stand for white space. */
@@ -90,7 +91,9 @@ function blocksIn(input: string | Uint8Array): Block[] {
     // The escapes of JSON and of env files, also if they were applied twice.
     .replaceAll(/\\{1,4}(?:u002b|[nrt/])/gi, (escape) => ESCAPED[escape.at(-1)!] ?? '\n');
   if (text.includes('-----BEGIN')) {
-    return [...text.matchAll(BLOCK)]
+    // In a text that has lost its newlines, the end of a comment is unknown.
+    const active = /[\r\n]/.test(text.trim()) ? text.replaceAll(COMMENTED_BEGIN, '') : text;
+    return [...active.matchAll(BLOCK)]
       .filter(([, comment]) => comment === undefined)
       .map(([, , label = '', body = '', end]) => blockOf(label, end ? body : ''));
   }

@@ -37,16 +37,19 @@ export function secureOptions(tls: TlsInput): PemTexts {
   const isSame = last !== undefined && last.key === key && last.cert === cert && last.ca === ca;
   if (isSame && now < last.until) return last.options;
   const texts = readTls(tls);
-  const all = certificatesIn(texts.ca ?? '');
-  // OpenSSL does not check the dates of an intermediate CA that is an anchor.
-  const anchors = all.filter(
-    (one) => one.ca && now < Date.parse(one.validTo) && !all.some((by) => one.checkIssued(by)),
-  );
+  const anchors = intermediateAnchors(certificatesIn(texts.ca ?? ''), now);
   const marked = anchors.reduce((text, one) => text?.replace(String(one), asAnchor(one)), texts.ca);
   const options = { ...texts, ...(marked && { ca: marked }) };
   const until = Math.min(...anchors.map(({ validTo }) => Date.parse(validTo)));
   known.set(tls, { key, cert, ca, options, until });
   return options;
+}
+
+/** Returns the CAs that are trusted now although their issuer is not among `all`. */
+export function intermediateAnchors(all: X509Certificate[], now: number): X509Certificate[] {
+  // OpenSSL does not check the dates of an intermediate CA that is an anchor.
+  const valid = all.filter((one) => one.ca && now < Date.parse(one.validTo));
+  return valid.filter((one) => !all.some((by) => one.checkIssued(by)));
 }
 
 /** @throws HoldfastError `invalid-argument`, also for a key that OpenSSL considers too weak */

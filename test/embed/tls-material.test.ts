@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect as connectTls } from 'node:tls';
 import { createRandom, RandomSource } from '../../jepsen-lite/simulation/random.ts';
 import {
   connect,
@@ -17,7 +18,7 @@ import {
   type HoldfastNode,
   type RegistryNodeOptions,
 } from '../../src/index.ts';
-import { readTls, type TlsInput } from '../../src/wire/index.ts';
+import { parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
 import { certify, type Certified } from './support/certificates.ts';
 import { freeAddresses } from './support/cluster.ts';
 import { CARRIERS, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
@@ -89,8 +90,14 @@ test('[NET-900] binary forms and traditional keys are read like the clean file',
       assert.deepEqual(meaningOf({ ...good, [name]: form }), meaningOf(good));
     }
   }
-  const disabled = otherRoot.cert.replace('-----BEGIN', '# $&');
-  assert.deepEqual(readTls({ ca: disabled + root.cert }), { ca: root.cert });
+});
+
+test('[NET-900] a BEGIN line in a comment does not count', () => {
+  for (const mark of ['# ', '# retired: ', '// ', '; ']) {
+    assert.deepEqual(readTls({ ca: root.cert + mark + otherRoot.cert }), { ca: root.cert }, mark);
+  }
+  const key = `# From -----BEGIN PRIVATE KEY----- to -----END PRIVATE KEY-----\n${own.key}`;
+  assert.deepEqual(readTls({ ...own, key }), texts(own));
 });
 
 test('[NET-900] starts, renewals and clients work with seeded mixtures of forms', async () => {
@@ -120,6 +127,33 @@ test('[NET-901] an intermediate CA is trusted without its root, but not its sist
   const rejected = { code: 'wrong-certificate' };
   await assert.rejects(write(node, { ...texts(outsider), ca: team.cert }), rejected);
   await assert.rejects(write(node, { ...tls, ca: sister.cert }), rejected);
+});
+
+test('[NET-901] a start warns of an intermediate CA beside a foreign root', async () => {
+  const lines: string[] = [];
+  const log = (_level: string, line: string): void => void lines.push(line);
+  for (const ca of [team.cert, root.cert + team.cert, otherRoot.cert + team.cert]) {
+    assert.doesNotMatch(lines.join('\n'), /tls\.ca/);
+    await (await start({ ...good, ca }, { log })).stop();
+  }
+  assert.match(lines.join('\n'), /tls.ca has the intermediate CA \(CN=team\) without its root/);
+});
+
+test('[NET-901] removing an intermediate CA closes a connection with a reissued copy', async () => {
+  const reissued = await authority('sister', { key: sister.key });
+  await using node = await start({ ...good, ca: team.cert + sister.cert }, { http: true });
+  const client = { key: outsider.key, cert: leafOf(outsider) + reissued.cert, ca: root.cert };
+  const socket = connectTls({ ...parseAddress(node.address), ...client });
+  const get = (): Promise<string> =>
+    new Promise((resolve) => {
+      socket.once('data', (bytes) => resolve(String(bytes))).once('close', () => resolve('closed'));
+      socket.on('error', () => undefined).write('HEAD /livez HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n');
+    });
+  assert.match(await get(), /^HTTP.1.1 200/);
+  node.renewCertificates({ ...good, ca: team.cert + sister.cert + otherRoot.cert });
+  assert.match(await get(), /^HTTP.1.1 200/);
+  node.renewCertificates({ ...good, ca: team.cert });
+  assert.equal(await get(), 'closed');
 });
 
 test('[NET-901] an intermediate CA is trusted only until it expires', async () => {
@@ -218,4 +252,10 @@ test('[NET-903] a single node serves with a server certificate from another CA',
   node.renewCertificates(texts(serverOnly));
   await using fresh = await start({ ...texts(serverOnly), ca: sister.cert });
   for (const one of [node, fresh]) await write(one, { ...texts(outsider), ca: root.cert });
+});
+
+test('[NET-902] a single node may be renewed with a server certificate', async () => {
+  await using node = await start(good);
+  node.renewCertificates(texts(serverOnly));
+  await write(node, good);
 });

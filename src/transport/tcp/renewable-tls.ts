@@ -15,7 +15,7 @@ import {
   readTls,
 } from '../../wire/index.ts';
 import type { ClientCertificates, PeerCertificates, TlsOptions } from './options.ts';
-import { defectsOf, type DefectKind } from './tls-defects.ts';
+import { defectsOf, widenedTrust, type DefectKind } from './tls-defects.ts';
 
 /** PEM texts that replace those in use. */
 export interface CertificateTexts {
@@ -132,8 +132,8 @@ export class RenewableTls implements TlsOptions {
     const present = found.size === 0 ? found : defectsOf(this);
     const isHarmless = (kind: DefectKind): boolean => {
       if (kind === 'expired' || kind === 'early') return false;
-      // A single node whose `ca` is only for its clients is never a client itself.
-      return present.has(kind) || (kind === 'client' && !!owner.isAlone && present.has('issuer'));
+      // A single node is never a client itself.
+      return present.has(kind) || (kind === 'client' && owner.isAlone === true);
     };
     const defects = [...found].filter(([kind]) => !isHarmless(kind));
     const fault =
@@ -178,7 +178,8 @@ export function provenTls(
   if (fatal.length > 0) throw new HoldfastError('invalid-argument', fatal.join('; '));
   // Without a CA and without peers, only clients verify the certificate, with their own CAs.
   if (node === 'single' && tls.ca === undefined) defects.delete('issuer');
-  for (const line of [damageIn('ca', given.ca ?? ''), ...defects.values()]) {
+  const { ca = '' } = given;
+  for (const line of [damageIn('ca', ca), widenedTrust(ca), ...defects.values()]) {
     if (line !== undefined) log?.write('warn', line);
   }
   return tls;

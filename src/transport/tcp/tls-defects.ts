@@ -6,6 +6,7 @@ import {
   certificatesIn,
   firstExpiry,
   handshakeErrors,
+  intermediateAnchors,
   missingIssuer,
   permitsRole,
   TLS_ROLES,
@@ -27,6 +28,15 @@ const NEEDED_FOR = { server: 'accept connections', client: 'connect to its peers
 export function expiryOf(cert: string): string | undefined {
   const { validTo } = certificatesIn(cert)[0]!;
   return Date.parse(validTo) <= dateNow() ? `tls.cert expired on ${validTo}` : undefined;
+}
+
+/** Warns of an intermediate CA beside a foreign root. Up to 0.4.0, only the root was trusted. */
+export function widenedTrust(ca: string): string | undefined {
+  const all = certificatesIn(ca);
+  const names = intermediateAnchors(all, 0).map(({ subject }) => subject);
+  if (names.length === 0 || !all.some((one) => one.checkIssued(one))) return undefined;
+  const effect = 'without its root: that CA is trusted until it expires, so remove it if unwanted';
+  return oneLine(`tls.ca has the intermediate CA (${names.join('; ')}) ${effect}`);
 }
 
 /**

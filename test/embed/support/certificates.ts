@@ -21,6 +21,8 @@ interface Terms {
   readonly extensions?: string;
   /** RSA in place of an elliptic curve. */
   readonly rsaBits?: number;
+  /** An existing key, to reissue its certificate. */
+  readonly key?: string;
   /** Ms since 1970; in a day by default. */
   readonly endsAt?: number;
 }
@@ -51,7 +53,8 @@ export async function certify(commonName: string, terms: Terms = {}): Promise<Ce
     const files = { config, index: '', 'by.pem': by?.cert ?? '', 'by.key': by?.key ?? '' };
     for (const [name, text] of Object.entries(files)) await writeFile(join(cwd, name), text);
     const kind = terms.rsaBits ? `rsa:${terms.rsaBits}` : 'ec -pkeyopt ec_paramgen_curve:P-256';
-    const newKey = `-newkey ${kind} -nodes`;
+    if (terms.key) await writeFile(join(cwd, 'old.key'), terms.key);
+    const newKey = terms.key ? '-new -key old.key -nodes' : `-newkey ${kind} -nodes`;
     await openssl(`req ${newKey} -subj /CN=${commonName} -keyout key -out request`);
     const signer = by === undefined ? '-selfsign -keyfile key' : '-cert by.pem -keyfile by.key';
     const end = new Date(endsAt).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');
