@@ -1,7 +1,7 @@
 /** The rules for the dates of schedules. */
 import { first } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
-import { matches, type Dates, type Declaration, type Deployed } from './records.ts';
+import { matches, type Dates, type Declaration, type Deployed, type Restored } from './records.ts';
 import { about, DATE_ERROR_MS, NS_PER_MS } from './run-rules.ts';
 import { groupBy, nameOf, type Era, type JobsView, type Run } from './view.ts';
 
@@ -106,15 +106,18 @@ export const missedDatesRunOnce: Rule<JobsView> = inEachSchedule((schedule, { ha
 });
 
 /** With `missed: 'all'`, no date that all rules have is left out, unless `overlap` skips it. */
-export const noDateIsLeftOut: Rule<JobsView> = inEachSchedule((schedule) => {
+export const noDateIsLeftOut: Rule<JobsView> = inEachSchedule((schedule, { eras }) => {
   const { name, era, declarations, runs } = schedule;
   const { missed, overlap } = declarations[0]!;
   if (missed !== 'all' || overlap === 'skip' || era.listed === undefined) return undefined;
   const dates = new Set(runs.map(({ due }) => due));
+  // A restored cluster does not repeat the dates that ran before its backup.
+  const backupNs = (era.named('restored')[0]?.value as Restored | undefined)?.backupNs ?? -1;
+  const saved = eras[0]!.runs.filter(({ queue, begin }) => queue === name && begin.call < backupNs);
   const lacking: number[] = [];
   for (let date = Math.min(...dates); date < Math.max(...dates); date += 1_000) {
     const isDue = declarations.every(({ rule }) => matches(rule!, date));
-    if (isDue && !dates.has(date)) lacking.push(date);
+    if (isDue && !dates.has(date) && !saved.some(({ due }) => due === date)) lacking.push(date);
   }
   // The list shows no dates. A job is in it without a run if its processes were lost too early.
   const unseen = era.listed.filter(({ id, queue }) => queue === name && !era.jobs.has(id));
