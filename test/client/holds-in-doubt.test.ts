@@ -186,3 +186,33 @@ test('[LOCK-203] a put in doubt can be repeated at once, and one unlock ends bot
     assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined, type);
   }
 });
+
+test('[LOCK-203] a put in doubt inside another put has an unlock of its own', async () => {
+  const one = harness();
+  const { time, cluster, registry } = one;
+  cluster.raise();
+  const lock = (await time.until(registry.put('k', 'outer', { lock: true }))).lock!;
+  const inner = await time.until(running(registry, 'k', { session: lock.session }));
+  await inDoubt(one, { type: 'held' }, () => registry.put('k', 'v', { lock: true, timeout: 100 }));
+  for (const pair of ['inner', 'outer']) {
+    await time.until(registry.unlock('k', lock));
+    await time.advance(2_000);
+    assert.equal(inner.signal!.aborted, false, pair);
+  }
+  await time.until(inner.end());
+  assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
+});
+
+test('[LOCK-203] an older token does not end the fence after the session has ended', async () => {
+  const one = harness();
+  const { time, cluster, registry, another } = one;
+  cluster.raise();
+  const older = (await time.until(registry.put('k', 'first', { lock: true }))).lock!;
+  await time.until(another().breakLock('k', older.token, 'test'));
+  await time.until(failure(registry.put('k', 'reports the loss')));
+  await pausedInDoubt(one);
+  await time.until(another().closeSession(older.session));
+  await time.advance(6_000);
+  await time.until(failure(registry.unlock('k', older)));
+  assert.equal((await time.until(failure(registry.put('k', 'stale')))).code, 'session-expired');
+});

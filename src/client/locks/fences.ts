@@ -150,7 +150,9 @@ export class Fences {
     if (inDoubt !== undefined) {
       // With any other token, only the put's result shows whether this ends its hold.
       const isCurrent = fence?.seemsHeld === true && token >= inDoubt.latestToken;
-      if (isCurrent || inDoubt.hasSessionEnded) this.#endHolds(inDoubt);
+      // Inside another put, each put in doubt has an `unlock` of its own.
+      if (isCurrent && fence.hasPut) fence.unmatchedPuts += inDoubt.handles;
+      if (isCurrent || (inDoubt.hasSessionEnded && fence === undefined)) this.#endHolds(inDoubt);
       if (isCurrent && fence.functions > 0 && !fence.hasPut) return 'surplus';
     }
     if (fence === undefined) return undefined;
