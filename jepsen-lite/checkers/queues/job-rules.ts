@@ -10,7 +10,7 @@ function addText({ job, add, added }: Add): string {
 }
 
 /** An addition makes one job with an id of its own, or none if its result says so. */
-export const addsTakeEffectOnce: Rule<JobsView> = ({ adds, runs }) => {
+export const addsTakeEffectOnce: Rule<JobsView> = ({ adds, runs, eras, hasTrueDates }) => {
   const ofJobs = groupBy(runs, ({ job }) => job);
   const owners = new Map<string, Add>();
   return first(adds, (one) => {
@@ -31,6 +31,9 @@ export const addsTakeEffectOnce: Rule<JobsView> = ({ adds, runs }) => {
     const owner = owners.get(id);
     owners.set(id, one);
     if (owner === undefined) return undefined;
+    // Only its date keeps the ids of a restored cluster apart from those issued after the backup.
+    const isOfOneCluster = eras.some((era) => era.adds.includes(owner) && era.adds.includes(one));
+    if (!hasTrueDates && !isOfOneCluster) return undefined;
     const message = `${addText(owner)} and ${addText(one)} both have the id ${id}`;
     return { message, operations: [owner.add, add] };
   });
