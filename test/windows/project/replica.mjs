@@ -18,8 +18,8 @@ const calls = {
   add: () => queue.add('Ada'),
   greeted: async () => (await node.registry.get('greeted'))?.text(),
 };
-process.on('message', async (name) => {
-  if (name === 'shutdown') return;
+async function respond(name) {
   process.send({ result: await Promise.resolve(calls[name]()).catch(() => undefined) });
-});
+}
+process.on('message', (name) => void (name === 'shutdown' || respond(name)));
 process.send('started');
