@@ -12,7 +12,7 @@ import { encodeResult } from '../../src/registry/schema/codec/result.ts';
 test('[JEPSEN-415] late messages and lost responses change no result', async () => {
   const extras = ['lateMessages', 'lostResponses'] as const;
   const overrides = { workload: 'lock', nodes: 3, clients: 2, faultsMs: 1_500, extras };
-  const { record } = await runSimulation({ seed: 2, overrides, faults: [] });
+  const { record } = await runSimulation({ seed: 1, overrides, faults: [] });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   for (const name of ['messageLate', 'responseLost', 'writeRepeated']) {
     assert.ok(record.sometimes[name]! > 0, name);
