@@ -44,6 +44,11 @@ function client(options: Partial<ConnectOptions> = {}): Promise<HoldfastClient> 
   return connect({ endpoints, requestTimeout: '20s', ...options });
 }
 
+/** A node checks a login against the state that it has applied. */
+function untilApplied(): Promise<unknown> {
+  return Promise.all(nodes.map(({ registry }) => registry.revision()));
+}
+
 async function codeOf(call: Promise<unknown>): Promise<string> {
   const error: unknown = await call.then(
     () => 'it succeeded',
@@ -141,10 +146,12 @@ test('[API-531] users log in by password, token or certificate, and each can end
     assert.equal(await codeOf(eve.registry.access.setPassword('ops', 'mine')), 'denied');
   }
   await access.removeLogin(id);
+  await untilApplied();
   assert.equal(await codeOf(client({ token })), 'not-logged-in');
   assert.equal(await codeOf(client({ user: 'eve', password: 'e' })), 'not-logged-in');
   await (await client({ user: 'eve', password: 'new' })).close();
   await access.removeUser('eve');
+  await untilApplied();
   assert.equal(await codeOf(client({ user: 'eve', password: 'new' })), 'not-logged-in');
 });
 
