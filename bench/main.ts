@@ -96,8 +96,9 @@ async function act(raw: RawOptions & { readonly list?: boolean }): Promise<void>
   const { runs, measureMs } = options;
   const results: Results = { environment: here, runs, measureMs, comparisons, rows, failures };
   const { jsonFile, htmlFile } = options;
-  const json = JSON.stringify({ ...results, changes }, null, 1);
-  if (jsonFile !== undefined) await writeFile(jsonFile, `${json}\n`);
+  if (jsonFile !== undefined) {
+    await writeFile(jsonFile, `${JSON.stringify({ ...results, changes }, null, 1)}\n`);
+  }
   if (htmlFile !== undefined) await writeFile(htmlFile, page(results));
   if (failures.length > 0) throw new ExitError(SOME_FAILED);
 }

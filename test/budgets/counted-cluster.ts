@@ -21,7 +21,7 @@ const DISK = { minLatencyMs: 0.3, maxLatencyMs: 0.3, isSynchronous: false };
 const HOP_MS = 0.05;
 
 export const world: World = new World();
-/** Of all nodes together. */
+/** The counts of all nodes together. */
 export const totals = { messages: 0, syncs: 0, bytes: 0 };
 
 class CountedDisk extends SimulatedDisk {

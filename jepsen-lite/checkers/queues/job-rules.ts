@@ -1,9 +1,9 @@
 /** The rules for jobs: which exist, and what becomes of them. */
 import { first } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
-import { POLICY, type Restored } from './records.ts';
+import { POLICY } from './records.ts';
 import { about, DATE_ERROR_MS } from './run-rules.ts';
-import { groupBy, nameOf, type Add, type Era, type JobsView } from './view.ts';
+import { backupNsOf, groupBy, nameOf, type Add, type Era, type JobsView } from './view.ts';
 
 function addText({ job, add, added }: Add): string {
   return `job ${job} (${add.key}${added === undefined ? '' : `, id ${added.id}`})`;
@@ -105,7 +105,7 @@ export const nothingIsLost: Rule<JobsView> = ({ eras }) =>
   first(eras, (era): Contradiction | undefined => {
     if (era.listed === undefined) return undefined;
     const [restored] = era.named('restored');
-    const backupNs = (restored?.value as Restored | undefined)?.backupNs ?? -1;
+    const backupNs = backupNsOf(era);
     const before = eras[0]!.runs.filter(({ end }) => end !== undefined && end.call <= backupNs);
     const done = [...before, ...era.runs].filter(({ result }) => result === 'returned');
     const kept = new Set([...done, ...era.listed].flatMap(({ id, job }) => [id, job]));

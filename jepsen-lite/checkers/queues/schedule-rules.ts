@@ -1,9 +1,9 @@
 /** The rules for the dates of schedules. */
 import { first } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
-import { matches, type Dates, type Declaration, type Deployed, type Restored } from './records.ts';
+import { matches, type Dates, type Declaration, type Deployed } from './records.ts';
 import { about, DATE_ERROR_MS, NS_PER_MS } from './run-rules.ts';
-import { groupBy, nameOf, type Era, type JobsView, type Run } from './view.ts';
+import { backupNsOf, groupBy, nameOf, type Era, type JobsView, type Run } from './view.ts';
 
 interface Schedule {
   readonly name: string;
@@ -112,7 +112,7 @@ export const noDateIsLeftOut: Rule<JobsView> = inEachSchedule((schedule, { eras 
   if (missed !== 'all' || overlap === 'skip' || era.listed === undefined) return undefined;
   const dates = new Set(runs.map(({ due }) => due));
   // A restored cluster does not repeat the dates that ran before its backup.
-  const backupNs = (era.named('restored')[0]?.value as Restored | undefined)?.backupNs ?? -1;
+  const backupNs = backupNsOf(era);
   const saved = eras[0]!.runs.filter(({ queue, begin }) => queue === name && begin.call < backupNs);
   const lacking: number[] = [];
   for (let date = Math.min(...dates); date < Math.max(...dates); date += 1_000) {

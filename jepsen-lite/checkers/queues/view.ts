@@ -2,7 +2,15 @@
 import type { AddedJob } from '../../../src/client/index.ts';
 import type { Operation } from '../../history/operation.ts';
 import { seenIn, type Seen } from '../callers/view.ts';
-import type { Addition, Begun, Declaration, Healed, Listed, RunResult } from './records.ts';
+import type {
+  Addition,
+  Begun,
+  Declaration,
+  Healed,
+  Listed,
+  Restored,
+  RunResult,
+} from './records.ts';
 
 export interface Run extends Begun, Seen {
   readonly begin: Operation;
@@ -133,4 +141,9 @@ export function lossesUnderFaults({ eras: [era] }: JobsView): readonly Run[] {
 
 export function nameOf({ id, queue, attempt, token, program }: Run): string {
   return `attempt ${attempt} of ${id} (${queue}, token ${token}) in ${program}`;
+}
+
+/** When the backup of a restored cluster was taken; -1 for the first cluster. */
+export function backupNsOf(era: Era): number {
+  return (era.named('restored')[0]?.value as Restored | undefined)?.backupNs ?? -1;
 }

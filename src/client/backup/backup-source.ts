@@ -9,15 +9,15 @@ import { processMemory } from '../../system/index.ts';
 import { checkPath } from '../../system/typed-path.ts';
 import { describeOtherFile } from './other-files.ts';
 
-/** A backup to read: the name of its file, or its bytes, such as `process.stdin`. May be gzip. */
-export type BackupSource = string | AsyncIterable<Uint8Array>;
-
 export interface OpenedSource {
   readonly isOfEtcd: boolean;
   readonly bytes: AsyncIterable<Uint8Array>;
   /** A regular file with the same bytes, which can be read in any order. */
   readonly file: string | undefined;
 }
+
+/** A backup to read: the name of its file, or its bytes, such as `process.stdin`. May be gzip. */
+export type BackupSource = string | AsyncIterable<Uint8Array>;
 
 /**
  * Lets `read` use the source, and closes it. Every error names the source.

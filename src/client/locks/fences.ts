@@ -118,7 +118,7 @@ export class Fences {
       return same;
     }
     const fence = new Fence(entry, acting, this.#isChecked);
-    this.#byName.set(entry.name, others === NONE ? [fence] : [...others, fence]);
+    this.#byName.set(entry.name, [...others, fence]);
     this.#count++;
     for (const other of others) {
       const isReplaced = other.session === fence.session || (other.isOwn && fence.isOwn);

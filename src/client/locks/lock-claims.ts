@@ -35,7 +35,7 @@ export class Claim {
 
   constructor(entry: ClaimedEntry) {
     this.#entry = entry;
-    entry.claims = entry.claims.length === 0 ? [this] : [...entry.claims, this];
+    entry.claims.push(this);
   }
 
   /** Whether the entry was there before this caller, which therefore never removes it. */

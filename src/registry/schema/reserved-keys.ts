@@ -268,14 +268,8 @@ export function sessionTreeKey(session: SessionId): ByteString {
   return TREE_SESSIONS + digits(session);
 }
 
-/** The latest result of `digits`: consecutive locks are mostly of one session. */
-let last = { number: NaN, text: '' };
-
 export function digits(number: number): string {
-  if (number !== last.number) {
-    last = { number, text: number.toString(16).padStart(NUMBER_DIGITS, '0') };
-  }
-  return last.text;
+  return number.toString(16).padStart(NUMBER_DIGITS, '0');
 }
 
 /** The name in a reserved key that consists of a kind, a name and a zero byte. */

@@ -82,7 +82,7 @@ export class LockQueue {
     if (this.granted.delete(session)) this.permits -= queueEntry.terms.permits;
     else this.waiting.delete(session);
     decided(queueEntry);
-    if (this.waiting.size > 0) this.#grantMore(decided);
+    this.#grantMore(decided);
   }
 
   /**
