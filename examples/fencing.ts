@@ -40,7 +40,7 @@ const fenced = new FencedResource();
 // The first holder takes the lock and then freezes, as in a long pause of the garbage collector or
 // of a virtual machine: it neither renews its session nor checks its signal.
 const session = await registry.openSession({ ttl: '1s', keepAlive: false });
-const first = await registry.lock('file', { session });
+const first = await session.lock('file');
 console.log(`first holds the lock with token ${first.token}, and pauses`);
 
 // The second holder waits, and gets the lock when the session of the first has expired.

@@ -67,6 +67,8 @@ export {
   BlockBackend,
   copyLogStore,
   corruptData,
+  corruptDataError,
+  dataDirectoryError,
   decodeRecord,
   encodeRecord,
   FileLogStore,

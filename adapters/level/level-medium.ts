@@ -9,7 +9,7 @@ import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import {
   ACKNOWLEDGED,
   beginCreation,
-  corruptData,
+  corruptDataError,
   destroyContent,
   directoryState,
   endCreation,
@@ -17,7 +17,7 @@ import {
   makeDirectory,
   OWNER,
   SnapshotFiles,
-  unusablePlace,
+  dataDirectoryError,
   writeFailure,
 } from '../../src/log-store/index.ts';
 import type {
@@ -81,7 +81,7 @@ function asHoldfastError(error: unknown, path: string): HoldfastError {
       cause,
     });
   }
-  if (code === 'LEVEL_CORRUPTION') return corruptData('entry', `${path}: ${message}`);
+  if (code === 'LEVEL_CORRUPTION') return corruptDataError('entry', `${path}: ${message}`);
   const isFull = FULL_DISK.test(message);
   return new HoldfastError(isFull ? 'disk-full' : 'disk-failed', `${path}: ${message}`, {
     cause,
@@ -178,7 +178,7 @@ export class LevelMedium implements BlockMedium {
     try {
       damage = findLogDamage(path) ?? (await findTableDamage(path));
     } catch (error) {
-      throw unusablePlace(path, error);
+      throw dataDirectoryError(path, error);
     }
     if (damage !== undefined) throw damage;
   }
@@ -198,7 +198,7 @@ export class LevelMedium implements BlockMedium {
       return db;
     } catch (error) {
       const mapped = asHoldfastError(error, path);
-      throw mapped.code === 'disk-failed' ? unusablePlace(path, error) : mapped;
+      throw mapped.code === 'disk-failed' ? dataDirectoryError(path, error) : mapped;
     }
   }
 

@@ -7,7 +7,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../../src/base/index.ts';
-import { corruptData } from '../../src/log-store/index.ts';
+import { corruptDataError } from '../../src/log-store/index.ts';
 import { isMissing } from './files.ts';
 import { verifyStored } from './keys.ts';
 import {
@@ -46,7 +46,7 @@ function damageOf(log: Buffer, begin: number, found: string): HoldfastError {
   } catch (error) {
     if (error instanceof HoldfastError) return error;
   }
-  return corruptData('entry', found);
+  return corruptDataError('entry', found);
 }
 
 /**

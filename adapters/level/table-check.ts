@@ -11,7 +11,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HoldfastError } from '../../src/base/index.ts';
-import { corruptData } from '../../src/log-store/index.ts';
+import { corruptDataError } from '../../src/log-store/index.ts';
 import { maskedCrc32c } from './crc32c.ts';
 import { isMissing, numberInName } from './files.ts';
 import { verifyStored } from './keys.ts';
@@ -120,7 +120,7 @@ function footerOf(table: Buffer): { readonly metaindex: Block; readonly index: B
 
 /** Finds damage in the bytes of a table. Throws `RangeError` if they are malformed. */
 function damageIn(table: Buffer, name: string): HoldfastError | undefined {
-  const damaged = (what: string): HoldfastError => corruptData('entry', `${name}: ${what}`);
+  const damaged = (what: string): HoldfastError => corruptDataError('entry', `${name}: ${what}`);
   const footer = footerOf(table);
   if (footer === undefined || endOf(footer.index) !== table.length - FOOTER_BYTES) {
     return damaged('a bad footer');
@@ -158,15 +158,15 @@ async function damageOfTable(
   { number, bytes }: TableFile,
 ): Promise<HoldfastError | undefined> {
   const read = await readTable(directory, number);
-  if (read === undefined) return corruptData('entry', `table ${number} is missing`);
+  if (read === undefined) return corruptDataError('entry', `table ${number} is missing`);
   const [name, table] = read;
   if (table.length !== bytes) {
-    return corruptData('entry', `${name} has ${table.length} bytes in place of ${bytes}`);
+    return corruptDataError('entry', `${name} has ${table.length} bytes in place of ${bytes}`);
   }
   try {
     return damageIn(table, name);
   } catch (error) {
-    if (error instanceof RangeError) return corruptData('entry', `${name}: ${error.message}`);
+    if (error instanceof RangeError) return corruptDataError('entry', `${name}: ${error.message}`);
     throw error;
   }
 }
@@ -177,7 +177,7 @@ export async function findTableDamage(directory: string): Promise<HoldfastError 
     const files = readManifestFiles(directory);
     const manifest = readManifest(directory, files);
     let damage: HoldfastError | undefined;
-    if (manifest.type === 'damaged') damage = corruptData('entry', manifest.found);
+    if (manifest.type === 'damaged') damage = corruptDataError('entry', manifest.found);
     else {
       for (const table of manifest.tables) damage ??= await damageOfTable(directory, table);
     }

@@ -7,14 +7,14 @@ import { dirname, resolve } from 'node:path';
 import Database from 'better-sqlite3';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../../src/base/index.ts';
 import {
-  corruptData,
+  corruptDataError,
   driverFailure,
   lockPath,
   checkStoreKind,
   makeDirectory,
   ScanPauses,
   SnapshotFiles,
-  unusablePlace,
+  dataDirectoryError,
   verifyBlock,
   writeFailure,
 } from '../../src/log-store/index.ts';
@@ -114,7 +114,7 @@ function asHoldfastError(error: unknown, path: string): unknown {
     return new HoldfastError('disk-full', `no space left to write ${path}`, options);
   }
   if (code.startsWith('SQLITE_CORRUPT') || code === 'SQLITE_NOTADB') {
-    return corruptData('entry', `${path}: ${error.message}`);
+    return corruptDataError('entry', `${path}: ${error.message}`);
   }
   return new HoldfastError('disk-failed', `${path}: ${error.message} (${code})`, options);
 }
@@ -132,7 +132,7 @@ function checkHeader(path: string): boolean {
       closeSync(file);
     }
   } catch (error) {
-    throw unusablePlace(path, error);
+    throw dataDirectoryError(path, error);
   }
   // An empty file: the process that created it ended before its first transaction.
   if (length === 0) return true;
@@ -174,12 +174,12 @@ function checkWal(path: string): void {
   } catch (error) {
     const mapped = asHoldfastError(error, path);
     const isLocked = mapped instanceof HoldfastError && mapped.code === 'data-in-use';
-    throw isLocked ? mapped : corruptData('entry', `write-ahead log: ${found}`);
+    throw isLocked ? mapped : corruptDataError('entry', `write-ahead log: ${found}`);
   } finally {
     db.close();
     if (!hadSharedMemory) rmSync(`${path}-shm`, { force: true });
   }
-  throw corruptData('entry', `write-ahead log: ${found}`, last + 1);
+  throw corruptDataError('entry', `write-ahead log: ${found}`, last + 1);
 }
 
 export class SqliteMedium implements BlockMedium {
@@ -248,7 +248,7 @@ export class SqliteMedium implements BlockMedium {
     try {
       if (!existsSync(path)) closeSync(openSync(path, 'a', 0o600));
     } catch (error) {
-      throw unusablePlace(path, error);
+      throw dataDirectoryError(path, error);
     }
     this.#lock = await lockPath(path, `${path}-owner`);
   }
@@ -282,7 +282,7 @@ export class SqliteMedium implements BlockMedium {
     } catch (error) {
       const mapped = asHoldfastError(error, path);
       const isUnusable = mapped instanceof HoldfastError && mapped.code === 'disk-failed';
-      throw isUnusable || mapped instanceof TypeError ? unusablePlace(path, error) : mapped;
+      throw isUnusable || mapped instanceof TypeError ? dataDirectoryError(path, error) : mapped;
     }
   }
 
@@ -301,7 +301,7 @@ export class SqliteMedium implements BlockMedium {
     }
     const log = `${this.#options.path}-wal`;
     const found = `the newest writes are in ${log}, which is missing: both files belong together`;
-    throw corruptData('entry', found);
+    throw corruptDataError('entry', found);
   }
 
   #create(db: Database.Database, identity: Uint8Array): void {

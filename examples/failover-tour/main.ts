@@ -101,7 +101,7 @@ async function tour(cluster: ProcessCluster, client: HoldfastClient): Promise<vo
   await importPackages(client, packages, 'first/', acknowledged);
 
   const session = await client.registry.openSession({ ttl: '10s', label: 'tour' });
-  const lock = await client.registry.lock(LOCK, { session });
+  const lock = await session.lock(LOCK);
   say(`took the lock ${LOCK}: session ${lock.session}, fencing token ${lock.token}`);
 
   const killed = await killLeaderDuringImport(cluster, client, acknowledged);

@@ -17,7 +17,7 @@ import { crc32 } from 'node:zlib';
 import {
   BackedLogStore,
   BlockBackend,
-  corruptData,
+  corruptDataError,
   lockDirectory,
   makeDirectory,
   syncDirectory,
@@ -67,7 +67,7 @@ function replay(journal: Buffer, values: Values): number {
     if (isSound && end > journal.length) break;
     const head = journal.subarray(at + HEADER_BYTES, headEnd);
     if (!isSound || crc32(head) !== header.readUInt32LE(8)) {
-      throw corruptData('entry', `the journal fails its checksum at byte ${at}`);
+      throw corruptDataError('entry', `the journal fails its checksum at byte ${at}`);
     }
     const { remove, put }: Head = JSON.parse(head.toString());
     for (const key of remove) values.delete(key);

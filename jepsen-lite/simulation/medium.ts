@@ -3,7 +3,7 @@
  * disk.
  */
 import { HoldfastError } from '../../src/base/index.ts';
-import { corruptData } from '../../src/log-store/index.ts';
+import { corruptDataError } from '../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../../src/log-store/index.ts';
 import type { SimulatedDisk } from './disk.ts';
 import type { SimulatedProcess } from './process-clock.ts';
@@ -45,7 +45,8 @@ export class SimulatedMedium implements BlockMedium {
     });
     this.#world.wakeFully();
     // Real stores detect a lost journal too: SQLite in its database, LevelDB from a file beside it.
-    if (this.#disk.lacksJournal) throw corruptData('entry', 'the newest are in a missing journal');
+    if (this.#disk.lacksJournal)
+      throw corruptDataError('entry', 'the newest are in a missing journal');
     const { records } = this.#disk.image;
     if (!records.has('identity')) records.set('identity', identity);
     if (!this.#disk.tornTail) return [];

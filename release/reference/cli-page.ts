@@ -26,7 +26,10 @@ export async function cliPage(): Promise<Page> {
 function chapters(command: Command, parents: readonly string[]): string[] {
   const path = [...parents, command.name()];
   const heading = parents.length === 0 ? [] : [`### \`${path.join(' ')}\``];
-  const commands = command.commands.filter((one) => one.name() !== 'help');
+  const commands = command
+    .createHelp()
+    .visibleCommands(command)
+    .filter((one) => one.name() !== 'help');
   return [
     ...heading,
     `\`\`\`text\n${helpOf(command)}\n\`\`\``,

@@ -1,5 +1,5 @@
 /** Formats permissions for people, and parses them from arguments. */
-import type { GrantDetails, Power, RoleDetails, Verb } from '../client/index.ts';
+import type { GrantDetails, ClusterPermission, RoleDetails, Verb } from '../client/index.ts';
 import { usageError } from './exit.ts';
 import type { Row } from './output.ts';
 
@@ -8,7 +8,7 @@ type NameKind = GrantDetails['kind'];
 /** The name of the anonymous user in lists. Every client has its roles. */
 export const ANONYMOUS_LABEL = '(everybody)';
 /** The description of each cluster-wide permission, for the column ON. */
-const POWERS: Readonly<Record<Power, string>> = {
+const POWERS: Readonly<Record<ClusterPermission, string>> = {
   sessions: 'sessions and clients (to see them)',
   operate: 'the cluster (to operate it)',
   backup: 'backups',
@@ -47,7 +47,7 @@ function namesText({ kind, key, prefix, start, end }: GrantDetails): string {
 }
 
 /** Spells out a permission's scope, since many users expect one key where a prefix is meant. */
-export function rightText(right: GrantDetails | Power): string {
+export function rightText(right: GrantDetails | ClusterPermission): string {
   return typeof right === 'string' ? right : `${right.to.join(' and ')} ${namesText(right)}`;
 }
 
@@ -65,10 +65,10 @@ export function rightIn(
   what: string,
   name: string | undefined,
   flags: RightFlags,
-): GrantDetails | Power {
+): GrantDetails | ClusterPermission {
   const { kind = 'keys', key = false } = flags;
   if (Object.hasOwn(POWERS, what)) {
-    if (name === undefined && flags.kind === undefined && !key) return what as Power;
+    if (name === undefined && flags.kind === undefined && !key) return what as ClusterPermission;
     throw usageError(`'${what}' is a right on the cluster: it takes no prefix, --key or --kind`);
   }
   const to = Object.hasOwn(VERBS, what) ? VERBS[what] : undefined;

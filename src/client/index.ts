@@ -65,10 +65,10 @@ export {
 } from '../base/index.ts';
 export type {
   ClientInfo,
+  ClusterPermission,
   EdgeType,
   LockMode,
   NameKind,
-  Power,
   SessionEnd,
   TreeHash,
   Verb,

@@ -21,7 +21,7 @@ import type {
   HeldLock,
   Lock,
   LockOptions,
-  LockPlace,
+  LockQueueEntry,
   LocksOptions,
   LocksPage,
   WithLockOptions,
@@ -74,8 +74,6 @@ import type { RegistrySettings } from './values/settings.ts';
 import { CodecRegistry } from './values/typed-registry.ts';
 import { watch } from './watches/open-watch.ts';
 
-const sessionsOf = (calls: RegistryCalls): SessionChoice => new SessionChoice(calls);
-
 /**
  * Implements `Registry` over a link, for embedded nodes and network clients. It only delegates:
  * each feature is implemented in the folder of that name.
@@ -100,7 +98,12 @@ export class RegistryClient implements Registry {
     settings: RegistrySettings,
     members: MemberCalls,
   ) {
-    const calls = new RegistryCalls(link, environment, settings, sessionsOf);
+    const calls = new RegistryCalls(
+      link,
+      environment,
+      settings,
+      (own) => new SessionChoice(own, (name, options) => this.lock(name, options)),
+    );
     this.#calls = calls;
     this.#members = members;
     this.limits = new ClientLimits(calls);
@@ -130,7 +133,11 @@ export class RegistryClient implements Registry {
     return changeKey(this.#calls, 'delete', key, options, this.#lockCalls);
   }
 
-  persist(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
+  persist(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined> {
+    return this.removeTtl(key, options);
+  }
+
+  removeTtl(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
     return changeKey(this.#calls, 'persist', key, options, this.#lockCalls);
   }
 
@@ -199,7 +206,7 @@ export class RegistryClient implements Registry {
     return this.#lockCalls.breakLock(name, token, reason, options);
   }
 
-  lockQueue(name: Key, options: GetOptions = {}): Promise<readonly LockPlace[]> {
+  lockQueue(name: Key, options: GetOptions = {}): Promise<readonly LockQueueEntry[]> {
     return lockQueue(this.#calls, name, options);
   }
 

@@ -7,9 +7,9 @@ import type { LogBounds } from './block-log.ts';
 import type { BlockChange, BlockMedium, RecordName, StoredRecord } from './block-medium.ts';
 import { REPORTED_AS } from './block-verify.ts';
 import { RECORD_OVERHEAD_BYTES, RecordReader } from './entry-codec.ts';
-import { unusablePlace } from './directory.ts';
+import { dataDirectoryError } from './directory.ts';
 import { DRIVER_SETTERS } from './driver-access.ts';
-import { corruptData, readingRecord, writeFailure } from './errors.ts';
+import { corruptDataError, readingRecord, writeFailure } from './errors.ts';
 import {
   CHUNK_BYTES,
   decodeChunk,
@@ -63,7 +63,7 @@ export class BlockBackend implements LogBackend {
   #emptyLog(): BlockLog {
     const readBlock = (first: number): Uint8Array => {
       const bytes = this.#medium.readBlock(first);
-      if (bytes === undefined) throw corruptData('entry', 'it is missing', first);
+      if (bytes === undefined) throw corruptDataError('entry', 'it is missing', first);
       return bytes;
     };
     return new BlockLog(readBlock, this.#medium.mostCleared);
@@ -76,7 +76,7 @@ export class BlockBackend implements LogBackend {
   ): Promise<StoredState> {
     const repaired = await this.#medium.open(encodeIdentity(newStoreId, newMetadata));
     const identity = this.#decoded('identity', decodeIdentity);
-    if (identity === undefined) throw corruptData('identity', 'it is missing');
+    if (identity === undefined) throw corruptDataError('identity', 'it is missing');
     const { storeId } = identity;
     this.#plainIdentity = identity.metadata && { name: 'identity', bytes: encodeIdentity(storeId) };
     const metadata = this.#decoded('metadata', decodeMetadata);
@@ -139,7 +139,7 @@ export class BlockBackend implements LogBackend {
   #recoverBlock(first: number, bytes: Uint8Array, visit: (entry: Entry) => void): void {
     const expected = this.#log.last === undefined ? first : this.#log.last + 1;
     if (first !== expected) {
-      throw corruptData('entry', `the block after it begins at ${first}`, expected);
+      throw corruptDataError('entry', `the block after it begins at ${first}`, expected);
     }
     const reader = new RecordReader(bytes);
     let index = first;
@@ -147,7 +147,7 @@ export class BlockBackend implements LogBackend {
       visit(nextEntry(reader, index));
       index++;
     }
-    if (index === first) throw corruptData('entry', 'its block is empty', first);
+    if (index === first) throw corruptDataError('entry', 'its block is empty', first);
     this.#log.add({ first, last: index - 1, bytes });
   }
 
@@ -156,9 +156,9 @@ export class BlockBackend implements LogBackend {
     const { first, last } = this.#log.bounds;
     const known = head ?? { first: 1, last: 0, hasMetadata: false, hasSnapshot: false };
     if (known.hasMetadata !== (this.#metadata !== undefined))
-      throw corruptData('metadata', 'it does not fit the head');
+      throw corruptDataError('metadata', 'it does not fit the head');
     if (known.hasSnapshot !== this.#hasSnapshot)
-      throw corruptData('snapshot', 'it does not fit the head');
+      throw corruptDataError('snapshot', 'it does not fit the head');
     if (known.first === first && known.last <= last) return;
     const isEmpty = last < first;
     let missing = Math.min(first, known.first);
@@ -166,7 +166,7 @@ export class BlockBackend implements LogBackend {
     else if (known.first === first) missing = Math.min(last, known.last) + 1;
     const expected = `${known.first} to ${known.last}`;
     const found = `the log holds ${first} to ${last} where ${expected} should be`;
-    throw corruptData('entry', found, missing);
+    throw corruptDataError('entry', found, missing);
   }
 
   #readMark(storeId: string): Acknowledged | undefined {
@@ -175,7 +175,7 @@ export class BlockBackend implements LogBackend {
     try {
       return readAcknowledged(path, storeId);
     } catch (error) {
-      throw unusablePlace(path, error);
+      throw dataDirectoryError(path, error);
     }
   }
 
@@ -188,22 +188,22 @@ export class BlockBackend implements LogBackend {
     const { term, hasVoted, last } = this.#held(this.#log.bounds.last);
     if (mark.term > term) {
       const found = `it is of term ${term}, but one of term ${mark.term} was acknowledged`;
-      throw corruptData('metadata', found);
+      throw corruptDataError('metadata', found);
     }
     // Skip the remaining checks if the mark is from an earlier term: the log may have been
     // legitimately truncated since.
     if (mark.term < term) return;
     if (mark.last > Math.max(last, snapshotIndex)) {
       const found = `the log ends there, but entries up to ${mark.last} were acknowledged`;
-      throw corruptData('entry', found, last + 1);
+      throw corruptDataError('entry', found, last + 1);
     }
     if (termAtMark !== undefined && termAtMark < mark.lastTerm) {
       const found = `it is of term ${termAtMark}, but one of term ${mark.lastTerm} had replaced it`;
-      throw corruptData('entry', found, mark.last);
+      throw corruptDataError('entry', found, mark.last);
     }
     // In term 0, `votedFor` holds the bootstrap agreement instead of a vote, and may be cleared.
     if (mark.hasVoted && !hasVoted && mark.term > 0) {
-      throw corruptData('metadata', `the vote that was given in term ${mark.term} is missing`);
+      throw corruptDataError('metadata', `the vote that was given in term ${mark.term} is missing`);
     }
   }
 
@@ -240,7 +240,7 @@ export class BlockBackend implements LogBackend {
       if (rest !== undefined) await rest;
     }
     if (size !== snapshot.size) {
-      throw corruptData('snapshot', `${size} bytes of ${snapshot.size} are there`);
+      throw corruptDataError('snapshot', `${size} bytes of ${snapshot.size} are there`);
     }
   }
 
@@ -369,7 +369,7 @@ export class BlockBackend implements LogBackend {
   readChunk(id: number, position: number): Uint8Array {
     const bytes = this.#medium.readChunk(id, position);
     if (bytes === undefined) {
-      throw corruptData('snapshot', `chunk ${position} is missing`);
+      throw corruptDataError('snapshot', `chunk ${position} is missing`);
     }
     return decodeChunk(id, position, bytes);
   }

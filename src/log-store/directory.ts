@@ -14,7 +14,7 @@ import { HoldfastError, lacksDirectorySync, messageOf } from '../base/index.ts';
 import { isFull } from './errors.ts';
 
 /** The error for a path that a store cannot use. */
-export function unusablePlace(path: string, error: unknown): HoldfastError {
+export function dataDirectoryError(path: string, error: unknown): HoldfastError {
   if (isFull(error)) {
     return new HoldfastError('disk-full', `no space left to write ${path}`, { cause: error });
   }
@@ -24,6 +24,9 @@ export function unusablePlace(path: string, error: unknown): HoldfastError {
     { cause: error },
   );
 }
+
+/** @deprecated Use `dataDirectoryError`. */
+export const unusablePlace: typeof dataDirectoryError = dataDirectoryError;
 
 /** Syncs a directory, which makes the names in it durable. */
 export function syncDirectory(path: string): void {
@@ -54,7 +57,7 @@ export function makeDirectory(path: string): void {
   try {
     makeMissingDirectories(path);
   } catch (error) {
-    throw unusablePlace(path, error);
+    throw dataDirectoryError(path, error);
   }
 }
 

@@ -4,7 +4,7 @@ import type { LogIndex } from '../raft/index.ts';
 import type { CorruptionDetails } from './contract.ts';
 
 /** The error for damaged data. `cause` has the details. */
-export function corruptData(
+export function corruptDataError(
   record: CorruptionDetails['record'],
   found: string,
   index?: number,
@@ -18,6 +18,9 @@ export function corruptData(
     { cause: details },
   );
 }
+
+/** @deprecated Use `corruptDataError`. */
+export const corruptData: typeof corruptDataError = corruptDataError;
 
 /**
  * The error for a native driver that was built for another version of Node.js or another machine,
@@ -80,7 +83,7 @@ export function readingRecord<T>(
   } catch (error) {
     if (error instanceof HoldfastError) throw error;
     throwIfNewer(error);
-    throw corruptData(record, messageOf(error), index);
+    throw corruptDataError(record, messageOf(error), index);
   }
 }
 

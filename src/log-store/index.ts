@@ -14,10 +14,10 @@ export type {
 } from './block-medium.ts';
 export type { OwnershipCheck } from './ownership-check.ts';
 export { verifyBlock, verifyChunk, verifyRecord } from './block-verify.ts';
-export { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
+export { dataDirectoryError, makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 export { lockPath, type PathLock } from './lock/path-lock.ts';
 export { lockDirectory, type DirectoryLock } from './lock/directory-lock.ts';
-export { corruptData, driverFailure, isFull, writeFailure } from './errors.ts';
+export { corruptData, corruptDataError, driverFailure, isFull, writeFailure } from './errors.ts';
 export { BackedLogStore, mayKeepChunks } from './backed-log-store.ts';
 export { copyLogStore } from './fill/copy-store.ts';
 export { fillStore } from './fill/fill-store.ts';

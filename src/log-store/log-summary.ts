@@ -1,6 +1,6 @@
 /** Summarises an opened log, and compares it with its snapshot. */
 import type { Entry, SnapshotMeta, Term, TermRun } from '../raft/index.ts';
-import { corruptData } from './errors.ts';
+import { corruptDataError } from './errors.ts';
 
 /** Accumulates the bounds, term runs and membership entries that recovery reports. */
 export class LogSummary {
@@ -16,7 +16,7 @@ export class LogSummary {
     if (this.first === undefined) {
       this.first = entry.index;
     } else if (entry.index !== this.last + 1) {
-      throw corruptData('entry', `found ${entry.index} after ${this.last}`, this.last + 1);
+      throw corruptDataError('entry', `found ${entry.index} after ${this.last}`, this.last + 1);
     }
     this.last = entry.index;
     this.lastTime = entry.time;
@@ -53,7 +53,7 @@ export function conflictWithSnapshot(
   if (log.first === undefined) return undefined;
   const covered = snapshot?.index ?? 0;
   if (log.first > covered + 1) {
-    throw corruptData(
+    throw corruptDataError(
       'entry',
       `the log begins at ${log.first}, covered is ${covered}`,
       covered + 1,

@@ -19,7 +19,7 @@ import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
 import { renameSync } from '../system/rename.ts';
 import { checkStoreKind, isSystemFile, STORE_MARKER } from './data-directory.ts';
-import { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
+import { makeDirectory, syncDirectory, dataDirectoryError } from './directory.ts';
 
 const NAME = STORE_MARKER;
 /** The file that names the process which uses the directory. */
@@ -63,7 +63,7 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
     );
     text = names.includes(NAME) ? readFileSync(join(path, NAME), 'utf8') : undefined;
   } catch (error) {
-    throw unusablePlace(path, error);
+    throw dataDirectoryError(path, error);
   }
   if (names.length === 0) return 'absent';
   switch (text) {
@@ -99,7 +99,7 @@ function writeMarker(path: string, text: string): void {
     renameSync(join(path, NEW_NAME), join(path, NAME));
     syncDirectory(path);
   } catch (error) {
-    throw unusablePlace(path, error);
+    throw dataDirectoryError(path, error);
   }
 }
 

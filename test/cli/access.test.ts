@@ -61,17 +61,17 @@ test('[CLI-520] role list and user list show who may do what where', async () =>
 });
 
 test('[CLI-521] access is closed by an admin who has logged in, and only on purpose', async () => {
-  await rejected(1, /log in as an admin.*--user NAME.*user add ops --role root/, 'access', 'close');
-  await rejected(1, /ada is no admin.*`holdfast user grant ada root`/, 'access', 'close', ...ADA);
+  await rejected(1, /log in as an admin.*--user NAME.*user add ops --role root/, 'auth', 'enable');
+  await rejected(1, /ada is no admin.*`holdfast user grant ada root`/, 'auth', 'enable', ...ADA);
   const session = (await ok('session', 'open', '--ttl', '1m', '--label', 'of a guest')).trim();
-  const asked = await cluster.start('access', 'close', ...OPS).result;
+  const asked = await cluster.start('auth', 'enable', ...OPS).result;
   assert.match(asked.stderr, /access stays open; with --yes/);
   assert.match(asked.stderr, new RegExp(`^${session} .* of a guest`, 'm'));
   assert.match(asked.stderr, /^warning: nodes need no certificate/m);
-  assert.match(await ok('access', 'status'), /^open: /);
-  const closed: unknown = JSON.parse(await ok('access', 'close', '--yes', '-w', 'json', ...OPS));
+  assert.match(await ok('auth', 'status'), /^open: /);
+  const closed: unknown = JSON.parse(await ok('auth', 'enable', '--yes', '-w', 'json', ...OPS));
   assert.deepEqual(closed, { isOpen: false, guestRoles: [], sessions: [Number(session)] });
-  assert.match(await ok('access', 'status'), /^closed: .* may do nothing$/m);
+  assert.match(await ok('auth', 'status'), /^closed: .* may do nothing$/m);
   assert.match(await ok('status'), /no certificates: whoever reaches this port/);
 });
 

@@ -27,6 +27,7 @@ const SESSION: Session = {
   id: 1,
   ttlMs: 1_000,
   signal: new AbortController().signal,
+  lock: () => Promise.reject(new Error('not used')),
   keepAlive: () => Promise.resolve(),
   close: () => Promise.resolve(),
   [Symbol.asyncDispose]: () => Promise.resolve(),

@@ -6,7 +6,7 @@ import {
   decodeQueryResponse,
   encodeQuery,
   type Grant,
-  type Power,
+  type ClusterPermission,
   type QueryResponse,
   type RegistryCommand,
   type RegistryQuery,
@@ -67,7 +67,7 @@ class Closed extends RightsRig {
   /** Gives both users exactly these permissions, and returns the login that meets the rest. */
   allow(required: readonly RequiredPermission[]): number {
     const grants: Grant[] = [];
-    const powers: Power[] = [];
+    const powers: ClusterPermission[] = [];
     for (const permission of required) {
       if (permission.type === 'power') powers.push(permission.power);
       if (permission.type !== 'names') continue;

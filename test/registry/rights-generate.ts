@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import type {
   Grant,
   LoginMethod,
-  Power,
+  ClusterPermission,
   RightsCommand,
   Revision,
   Verb,
@@ -48,7 +48,7 @@ export const anyRightsCommand: fc.Arbitrary<RightsCommand> = fc.oneof(
     role: fc.record({
       id,
       name,
-      powers: fc.subarray<Power>(['sessions', 'operate', 'backup', 'admin']),
+      powers: fc.subarray<ClusterPermission>(['sessions', 'operate', 'backup', 'admin']),
       auditsReads: fc.boolean(),
       grants: fc.array(anyGrant, { maxLength: 3 }),
     }),

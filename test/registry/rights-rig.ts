@@ -4,7 +4,7 @@ import type {
   Grant,
   Login,
   LoginMethod,
-  Power,
+  ClusterPermission,
   RegistryCommand,
   RegistryResult,
   Revision,
@@ -66,7 +66,11 @@ export class RightsRig extends Rig {
   }
 
   /** Makes a user with one role, and returns the login. */
-  userWith(name: string, grants: readonly Grant[], powers: readonly Power[] = []): number {
+  userWith(
+    name: string,
+    grants: readonly Grant[],
+    powers: readonly ClusterPermission[] = [],
+  ): number {
     const role = idOf(this.putRole({ name, grants, powers }));
     return this.userIn(name, role);
   }

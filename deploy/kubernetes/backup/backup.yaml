@@ -1,5 +1,5 @@
 # Backs up the whole registry each night, and keeps the backups for two weeks. Copy them to other storage as well.
-# If authentication is enabled (`holdfast access close`), the job logs in with the token in the secret `holdfast-backup`:
+# If authentication is enabled (`holdfast auth enable`), the job logs in with the token in the secret `holdfast-backup`:
 # see docs/deployment.md.
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -1,4 +1,4 @@
-/** The commands access and whoami: whether clients have to log in, and this client's identity. */
+/** The commands auth and whoami: whether clients have to log in, and this client's identity. */
 import type { Command } from 'commander';
 import type { ClientContext } from '../context.ts';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
@@ -59,12 +59,12 @@ function showSessions(sessions: readonly SessionDetails[]): void {
   process.stderr.write(`${intro}\n${lines}\n`);
 }
 
-interface CloseFlags {
+interface EnableFlags {
   readonly yes?: boolean;
   readonly guestRole?: readonly string[];
 }
 
-async function close(context: ClientContext, { yes, guestRole }: CloseFlags): Promise<void> {
+async function enable(context: ClientContext, { yes, guestRole }: EnableFlags): Promise<void> {
   const { client, options } = context;
   const { access } = client.registry;
   checkAuthenticated(await access.whoami());
@@ -79,14 +79,14 @@ async function close(context: ClientContext, { yes, guestRole }: CloseFlags): Pr
     }
   }
   const guestRoles = guestRole ?? [];
-  await access.close({ guestRoles });
+  await access.enableAuth({ guestRoles });
   const ended = sessions.map(({ id }) => id);
   printResult(options.format, { isOpen: false, guestRoles, sessions: ended }, 'OK');
 }
 
-function addClose(access: Command): void {
-  access
-    .command('close')
+function addEnable(parent: Command, name: string): void {
+  parent
+    .command(name)
     .description('require clients to log in; you must be logged in as an admin')
     .option('--yes', 'do not ask for confirmation before ending the sessions of anonymous clients')
     .option('--guest-role <role...>', 'roles that anonymous clients keep')
@@ -94,19 +94,19 @@ function addClose(access: Command): void {
       'after',
       `
 Clients that have not logged in get an error on their next call, which explains how to log in. Their
-sessions end within their TTL. Have them log in first, which already works while access is open.
-${examples('holdfast access close --user ops', 'holdfast access close --guest-role reader')}`,
+sessions end within their TTL. Have them log in first, which works with authentication disabled.
+${examples('holdfast auth enable --user ops', 'holdfast auth enable --guest-role reader')}`,
     )
-    .action(async (flags: CloseFlags, command: Command) => {
-      await withClient(command, (context) => close(context, flags));
+    .action(async (flags: EnableFlags, command: Command) => {
+      await withClient(command, (context) => enable(context, flags));
     });
 }
 
-function addStatus(access: Command): void {
-  access
+function addStatus(parent: Command): void {
+  parent
     .command('status')
     .description('show whether clients have to log in')
-    .addHelpText('after', examples('holdfast access status'))
+    .addHelpText('after', examples('holdfast auth status'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async (context) => {
         const { isOpen, guestRoles } = await context.client.registry.access.status();
@@ -155,21 +155,27 @@ function addWhoami(program: Command): void {
     });
 }
 
-export function addAccessCommands(program: Command): void {
-  const access = program
-    .command('access')
-    .description('enable (close) or disable (open) authentication; open access allows everything');
-  addClose(access);
-  access
-    .command('open')
+function addDisable(parent: Command, name: string): void {
+  parent
+    .command(name)
     .description('give every client all permissions again, even without logging in')
-    .addHelpText('after', examples('holdfast access open'))
+    .addHelpText('after', examples('holdfast auth disable'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
-        await client.registry.access.open();
+        await client.registry.access.disableAuth();
         printResult(format, { isOpen: true }, 'OK');
       });
     });
-  addStatus(access);
+}
+
+export function addAccessCommands(program: Command): void {
+  const auth = program.command('auth').description('enable or disable authentication');
+  addEnable(auth, 'enable');
+  addDisable(auth, 'disable');
+  addStatus(auth);
+  const former = program.command('access', { hidden: true }).description('deprecated: use `auth`');
+  addEnable(former, 'close');
+  addDisable(former, 'open');
+  addStatus(former);
   addWhoami(program);
 }

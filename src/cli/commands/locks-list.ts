@@ -3,7 +3,7 @@
  */
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
-import type { LockDetails, LockPlace, Registry, SessionDetails } from '../../client/index.ts';
+import type { LockDetails, LockQueueEntry, Registry, SessionDetails } from '../../client/index.ts';
 import { numberOption, withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { AT, findPointInTime, noteUnknown } from '../point-in-time.ts';
@@ -18,7 +18,7 @@ const PAGE = 500;
 /** A lock, with the details of its sessions where they are available. */
 interface ShownLock extends LockDetails {
   /** All queue entries, including waiters, if the lock was selected by its name. */
-  readonly queue: readonly LockPlace[] | undefined;
+  readonly queue: readonly LockQueueEntry[] | undefined;
   readonly sessions: Sessions;
 }
 
@@ -27,10 +27,10 @@ type Sessions = ReadonlyMap<number, SessionDetails & OfUser>;
 /**
  * Returns the ms from a session's entry into a lock's queue until now, or until the time of `--at`.
  */
-type AgeOf = (queueEntry: LockPlace) => number;
+type AgeOf = (queueEntry: LockQueueEntry) => number;
 
 function queueEntryJson(
-  queueEntry: LockPlace,
+  queueEntry: LockQueueEntry,
   sessions: Sessions,
   ageOf: AgeOf,
 ): Record<string, unknown> {
@@ -51,7 +51,7 @@ function queueEntryJson(
 
 function lockJson(lock: ShownLock, ageOf: AgeOf): Record<string, unknown> {
   const { name, mode, limit, permits, held, waiting, holders, queue, sessions } = lock;
-  const queueEntries = (some: readonly LockPlace[]) =>
+  const queueEntries = (some: readonly LockQueueEntry[]) =>
     some.map((queueEntry) => queueEntryJson(queueEntry, sessions, ageOf));
   return {
     name,
@@ -73,7 +73,7 @@ function seconds(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : `${(ms / 1000).toFixed(1)} s`;
 }
 
-function stateOf({ held, delayed }: LockPlace): string {
+function stateOf({ held, delayed }: LockQueueEntry): string {
   if (delayed) return 'expired';
   return held ? 'holds' : 'waits';
 }
@@ -194,7 +194,7 @@ ${examples(
             const { registry } = client;
             const pointInTime = await findPointInTime(registry, flags.at);
             const revision = pointInTime?.revision ?? 0;
-            const ageOf = ({ since, ageMs }: LockPlace): number =>
+            const ageOf = ({ since, ageMs }: LockQueueEntry): number =>
               pointInTime === undefined
                 ? ageMs
                 : Math.max(

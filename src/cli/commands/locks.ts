@@ -132,7 +132,7 @@ async function lockAndLeave(
   const session = await registry.openSession({ ttl: `${ttlMs}ms`, label: 'cli', keepAlive: false });
   const stopRenewing = renewWhileWaiting(session);
   try {
-    const lock = await registry.lock(name, { session, ...options });
+    const lock = await session.lock(name, options);
     await session.keepAlive();
     return lock;
   } catch (error) {

@@ -22,7 +22,7 @@ import type {
   NewUserOptions,
   QuotaDetails,
   QuotaLimits,
-  Right,
+  Permission,
   RoleDetails,
   SessionOwner,
   TokenOptions,
@@ -77,7 +77,7 @@ export class ClientAccess implements ClusterAccess {
     return (await this.#own(options)).status;
   }
 
-  async close(options: CloseAccessOptions = {}): Promise<void> {
+  async enableAuth(options: CloseAccessOptions = {}): Promise<void> {
     const { guestRoles = [] } = options;
     const deadline = this.#calls.deadline(options, 'closeAccess');
     const secret = newSecret(this.#calls.environment, SECRET_BYTES);
@@ -87,10 +87,18 @@ export class ClientAccess implements ClusterAccess {
     });
   }
 
-  async open(options?: CallOptions): Promise<void> {
+  async disableAuth(options?: CallOptions): Promise<void> {
     await this.#change(this.#calls.deadline(options, 'call'), (rights) => {
       return { type: 'setGuest', roles: [rights.role('root').id], secret: NO_SECRET };
     });
+  }
+
+  close(options?: CloseAccessOptions): Promise<void> {
+    return this.enableAuth(options);
+  }
+
+  open(options?: CallOptions): Promise<void> {
+    return this.disableAuth(options);
   }
 
   async users(options: ReadOptions = {}): Promise<readonly UserDetails[]> {
@@ -270,11 +278,11 @@ export class ClientAccess implements ClusterAccess {
     return this.#changeFor(options, (rights) => ({ type: 'dropRole', id: rights.role(name).id }));
   }
 
-  grant(role: string, right: Right, options?: CallOptions): Promise<void> {
+  grant(role: string, right: Permission, options?: CallOptions): Promise<void> {
     return this.#changeRights(role, options, (has) => withRight(has, right));
   }
 
-  revoke(role: string, right: Right, options?: CallOptions): Promise<void> {
+  revoke(role: string, right: Permission, options?: CallOptions): Promise<void> {
     return this.#changeRights(role, options, (has) => {
       const left = withoutRight(has, right);
       if (left !== undefined) return left;

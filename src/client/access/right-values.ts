@@ -5,16 +5,22 @@ import type {
   ByteString,
   Grant,
   NameKind,
-  Power,
+  ClusterPermission,
   Role,
   Verb,
 } from '../../registry/schema/index.ts';
-import type { GrantDetails, NamedRange, NamesRight, Right, RoleDetails } from '../api/access.ts';
+import type {
+  GrantDetails,
+  NamedRange,
+  NamesRight,
+  Permission,
+  RoleDetails,
+} from '../api/access.ts';
 import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
 
 const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines', 'queues'];
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
-const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
+const POWERS: readonly ClusterPermission[] = ['sessions', 'operate', 'backup', 'admin'];
 
 /** The permissions of a role. */
 export type RoleRights = Pick<Role, 'powers' | 'grants'>;
@@ -23,7 +29,7 @@ export type RoleRights = Pick<Role, 'powers' | 'grants'>;
  * Returns a role's permissions with `right` added.
  * @throws HoldfastError `invalid-argument` for an unknown right
  */
-export function withRight({ powers, grants }: RoleRights, right: Right): RoleRights {
+export function withRight({ powers, grants }: RoleRights, right: Permission): RoleRights {
   if (typeof right === 'string') {
     return { grants, powers: POWERS.filter((one) => one === power(right) || powers.includes(one)) };
   }
@@ -35,7 +41,10 @@ export function withRight({ powers, grants }: RoleRights, right: Right): RoleRig
 }
 
 /** Returns a role's permissions with `right` removed; undefined if the role does not have it. */
-export function withoutRight({ powers, grants }: RoleRights, right: Right): RoleRights | undefined {
+export function withoutRight(
+  { powers, grants }: RoleRights,
+  right: Permission,
+): RoleRights | undefined {
   if (typeof right === 'string') {
     const left = powers.filter((one) => one !== power(right));
     return left.length === powers.length ? undefined : { powers: left, grants };
@@ -50,7 +59,7 @@ export function withoutRight({ powers, grants }: RoleRights, right: Right): Role
   return { powers, grants: changed.filter((grant) => grant.verbs.length > 0) };
 }
 
-function power(given: Power): Power {
+function power(given: ClusterPermission): ClusterPermission {
   if (POWERS.includes(given)) return given;
   throw invalid(`there is no right '${given}': ${POWERS.join(', ')}, or names with \`to\``);
 }

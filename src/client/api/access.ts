@@ -1,6 +1,6 @@
 /** Types for access control: users, their logins (credentials), roles and rights (permissions). */
 
-import type { NameKind, Power, Verb } from '../../registry/schema/index.ts';
+import type { NameKind, ClusterPermission, Verb } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration, Key } from './common.ts';
 import type { ReadOptions } from './keys.ts';
 
@@ -27,10 +27,14 @@ export interface NamesRight extends NamedRange {
 }
 
 /**
- * A permission on names, or a cluster-wide permission (a power): `sessions` to see sessions and
- * clients, `operate`, `backup`, or `admin` to change rights and members.
+ * A permission on names, or a cluster permission: `sessions` to see sessions and clients,
+ * `operate`, `backup`, or `admin` to change permissions and members.
  */
-export type Right = NamesRight | Power;
+export type Permission = NamesRight | ClusterPermission;
+/** @deprecated Use `Permission`. */
+export type Right = Permission;
+/** @deprecated Use `ClusterPermission`. */
+export type Power = ClusterPermission;
 
 /** A role's rights on a range of names. Exactly one of `key`, `prefix` and `start` is set. */
 export interface GrantDetails {
@@ -45,7 +49,7 @@ export interface GrantDetails {
 
 export interface RoleDetails {
   readonly name: string;
-  readonly powers: readonly Power[];
+  readonly powers: readonly ClusterPermission[];
   readonly grants: readonly GrantDetails[];
   /** Whether nodes with an audit file also record the reads of users with this role. */
   readonly auditsReads: boolean;
@@ -158,7 +162,7 @@ export interface NewToken {
   readonly id: number;
 }
 
-/** Options of `close`. */
+/** Options of `enableAuth`. */
 export interface CloseAccessOptions extends CallOptions {
   /** The roles that unauthenticated clients keep; none by default. */
   readonly guestRoles?: readonly string[];
@@ -166,8 +170,8 @@ export interface CloseAccessOptions extends CallOptions {
 
 /**
  * Manages access control: users, roles, rights (permissions) and quotas. Initially every client has
- * the built-in role `root`, which has all rights. `close` revokes that role from unauthenticated
- * clients.
+ * the built-in role `root`, which has all rights. `enableAuth` revokes that role from
+ * unauthenticated clients.
  *
  * Changes take effect immediately, also on open connections and watches. Calls require the right
  * `admin`, except for `whoami`, `status`, `quotas`, `ownersOf`, `authorsOf` and changes to the
@@ -190,8 +194,12 @@ export interface ClusterAccess {
    * are no longer renewed. Rejects with `invalid-argument` unless some user could still change
    * rights afterwards, which requires the right `admin` and a login that never expires.
    */
-  close(options?: CloseAccessOptions): Promise<void>;
+  enableAuth(options?: CloseAccessOptions): Promise<void>;
   /** Disables authentication: gives every client all rights again. */
+  disableAuth(options?: CallOptions): Promise<void>;
+  /** @deprecated Use `enableAuth`. */
+  close(options?: CloseAccessOptions): Promise<void>;
+  /** @deprecated Use `disableAuth`. */
   open(options?: CallOptions): Promise<void>;
 
   /**
@@ -248,12 +256,12 @@ export interface ClusterAccess {
    * await registry.access.grant('billing', { to: 'read', prefix: 'prices/' });
    * await registry.access.grant('ops', 'operate');
    */
-  grant(role: string, right: Right, options?: CallOptions): Promise<void>;
+  grant(role: string, right: Permission, options?: CallOptions): Promise<void>;
   /**
    * Revokes a right that was granted for exactly these names. Rejects with `not-found` if the role
    * does not have it.
    */
-  revoke(role: string, right: Right, options?: CallOptions): Promise<void>;
+  revoke(role: string, right: Permission, options?: CallOptions): Promise<void>;
 
   /**
    * Returns the quotas with their current usage. An admin gets all quotas. Any other user gets

@@ -22,7 +22,7 @@ import type {
   HeldLock,
   Lock,
   LockOptions,
-  LockPlace,
+  LockQueueEntry,
   LocksOptions,
   LocksPage,
   WithLockOptions,
@@ -87,6 +87,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   delete(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /** Removes the TTL of a key. Resolves to undefined when there is no such key. */
+  removeTtl(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
+  /** @deprecated Use `removeTtl`. */
   persist(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /**
    * Returns one page of the records under a prefix, in key order. The server may end a page before
@@ -172,24 +174,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   acquire(name: Key, options?: AcquireOptions): Promise<Lock>;
   /**
-   * Acquires the lock with this name for a session. It does not exclude other callers of this
-   * registry, because by default they all share the registry's session. To exclude them too, use
-   * `acquire` or `withLock`, or give each caller its own `session`.
-   *
-   * The call waits in the lock's queue unless `try` is set. If `wait` or `signal` ends the wait,
-   * the session leaves the queue. A session that locks again gets the same lock and token, and the
-   * last `unlock` releases it.
-   *
-   * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`. Rejects
-   * with `lock-conflict` if the session is already in the queue in another mode, or if the name is
-   * in use as a semaphore with another limit or as a plain lock.
-   *
-   * A lock also protects the key with its name. While the lock is held, only the exclusive holder,
-   * or the holders of a semaphore's permits, can write the key. Under a shared lock no session can.
-   *
-   * @example
-   * await using session = await registry.openSession({ label: 'worker 7' });
-   * const lock = await registry.lock('jobs/nightly', { session, wait: '5s' });
+   * Like `Session.lock`, in the given `session`, or else in the registry's own.
+   * @deprecated Use `acquire`, `withLock` or `Session.lock`. Without `session` this call does not
+   * exclude other callers of the same client, because they all share one session.
    */
   lock(name: Key, options?: LockOptions): Promise<Lock>;
   /**
@@ -218,7 +205,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   /**
    * Returns the queue of a lock, holders first. With `revision` it returns the queue at that time.
    */
-  lockQueue(name: Key, options?: GetOptions): Promise<readonly LockPlace[]>;
+  lockQueue(name: Key, options?: GetOptions): Promise<readonly LockQueueEntry[]>;
   /**
    * Returns one page of the held locks in the order of their names. The server may end a page
    * before `limit` to bound its size; `more` is then true. With `revision` it lists the locks that

@@ -1,5 +1,6 @@
 import type { ClientInfo, SessionEnd } from '../../registry/schema/index.ts';
-import type { CallOptions, Duration, Value } from './common.ts';
+import type { CallOptions, Duration, Key, Value } from './common.ts';
+import type { Lock, SessionLockOptions } from './session-locks.ts';
 
 /** Options of `openSession`. */
 export interface SessionOptions extends CallOptions {
@@ -34,6 +35,26 @@ export interface Session extends AsyncDisposable {
    * counting the TTL from when it sent the last successful renewal.
    */
   readonly signal: AbortSignal;
+  /**
+   * Acquires the lock with this name for this session. It excludes other sessions, but not other
+   * callers that use this one. `Registry.acquire` opens a session for a single lock.
+   *
+   * The call waits in the lock's queue unless `try` is set. If `wait` or `signal` ends the wait,
+   * the session leaves the queue. A session that locks again gets the same lock and token, and the
+   * last `unlock` releases it.
+   *
+   * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`. Rejects
+   * with `lock-conflict` if the session is already in the queue in another mode, or if the name is
+   * in use as a semaphore with another limit or as a plain lock.
+   *
+   * A lock also protects the key with its name. While the lock is held, only the exclusive holder,
+   * or the holders of a semaphore's permits, can write the key. Under a shared lock no session can.
+   *
+   * @example
+   * await using session = await registry.openSession({ label: 'worker 7' });
+   * const lock = await session.lock('jobs/nightly', { wait: '5s' });
+   */
+  lock(name: Key, options?: SessionLockOptions): Promise<Lock>;
   /** Renews the session now. Rejects with `session-expired` when it has ended. */
   keepAlive(options?: CallOptions): Promise<void>;
   /** Ends the session and releases everything it owns. Can be called repeatedly. */

@@ -4,14 +4,19 @@ import { checkOnRead } from '../../system/index.ts';
 import { Sequencer } from '../calls/write-sequencer.ts';
 import type { Lease, SessionClock } from '../time/session-clock.ts';
 import { sharedController } from '../time/waiting.ts';
-import type { CallOptions } from '../api/common.ts';
+import type { CallOptions, Key } from '../api/common.ts';
+import type { Lock, LockOptions, SessionLockOptions } from '../api/locks.ts';
 import type { Session } from '../api/sessions.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
+import { knownOptions } from '../values/option-names.ts';
 import { renewLeases, timeLeft } from './renewals.ts';
 import type { Renewable, RenewalRequest, Renewals } from './renewals.ts';
+
+/** Acquires a lock for `options.session`. Locks are a higher layer, which provides this. */
+export type LockCall = (name: Key, options: LockOptions) => Promise<Lock>;
 
 export interface OpenedSession {
   readonly id: SessionId;
@@ -63,6 +68,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   readonly #calls: RegistryCalls;
   readonly #clock: SessionClock<ClientSession>;
   readonly #renewals: Renewals;
+  readonly #lock: LockCall;
   readonly #trapsExits: boolean;
   readonly #controller = sharedController();
   #hasEnded = false;
@@ -81,11 +87,13 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     calls: RegistryCalls,
     clock: SessionClock<ClientSession>,
     renewals: Renewals,
+    lock: LockCall,
     opened: OpenedSession,
   ) {
     this.#calls = calls;
     this.#clock = clock;
     this.#renewals = renewals;
+    this.#lock = lock;
     this.id = opened.id;
     this.ttlMs = opened.ttlMs;
     this.keepsAlive = opened.keepAlive;
@@ -121,6 +129,11 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   /** Ends all of the client's sessions whose deadline has passed, even before their timers fire. */
   check(): void {
     this.#clock.check();
+  }
+
+  async lock(name: Key, options: SessionLockOptions = {}): Promise<Lock> {
+    knownOptions('lock', options);
+    return this.#lock(name, { ...options, session: this });
   }
 
   async keepAlive(options?: CallOptions): Promise<void> {

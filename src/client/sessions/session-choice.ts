@@ -10,7 +10,7 @@ import { sessionIdOf } from '../values/arguments.ts';
 import { readTtl } from '../values/ttl.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeMetadata } from '../values/records.ts';
-import { ClientSession, RENEWALS_PER_TTL } from './client-session.ts';
+import { ClientSession, type LockCall, RENEWALS_PER_TTL } from './client-session.ts';
 import { describeClient } from './describe-client.ts';
 import { OwnSession } from './own-session.ts';
 import { Renewals, renewLeases } from './renewals.ts';
@@ -50,10 +50,12 @@ export class SessionChoice implements ClientSessions {
   readonly #calls: RegistryCalls;
   readonly #clock: SessionClock<ClientSession>;
   readonly #renewals: Renewals;
+  readonly #lock: LockCall;
   readonly #own: OwnSession;
   #fullUntilMs = -Infinity;
 
-  constructor(calls: RegistryCalls) {
+  constructor(calls: RegistryCalls, lock: LockCall) {
+    this.#lock = lock;
     const { environment, link, settings } = calls;
     this.#calls = calls;
     this.#clock = new SessionClock(environment);
@@ -187,7 +189,7 @@ export class SessionChoice implements ClientSessions {
     if (this.#calls.environment.now() - sentAtMs > ttlMs / RENEWALS_PER_TTL) {
       ({ sentAtMs } = await renewLeases(this.#calls, [id], deadline).catch(throwAsUnknown));
     }
-    return new ClientSession(this.#calls, this.#clock, this.#renewals, {
+    return new ClientSession(this.#calls, this.#clock, this.#renewals, this.#lock, {
       id,
       ttlMs,
       sentAtMs,

@@ -7,8 +7,8 @@ import { join, resolve } from 'node:path';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
-import { makeDirectory, syncNames, unusablePlace } from '../directory.ts';
-import { corruptData, writeFailure } from '../errors.ts';
+import { makeDirectory, syncNames, dataDirectoryError } from '../directory.ts';
+import { corruptDataError, writeFailure } from '../errors.ts';
 import { lockPath, type PathLock } from '../lock/path-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
 import { ScanPauses } from '../scan-pauses.ts';
@@ -124,9 +124,9 @@ export class FileMedium implements BlockMedium {
       newest = await findNewest(this.#files, buffer);
       if (newest !== undefined) await this.#replay(newest, buffer);
     } catch (error) {
-      throw error instanceof HoldfastError ? error : unusablePlace(this.#path, error);
+      throw error instanceof HoldfastError ? error : dataDirectoryError(this.#path, error);
     }
-    if (newest === undefined) throw corruptData('identity', `${this.#path} has no log`);
+    if (newest === undefined) throw corruptDataError('identity', `${this.#path} has no log`);
     const { segment, lastBytes, isTorn } = newest;
     try {
       // Rewrite the last frame. It may exist only in the page cache, which treats it as written if
@@ -223,9 +223,9 @@ export class FileMedium implements BlockMedium {
 
   /** Returns a `corrupt-data` error that names the entry after the last one replayed so far. */
   #damaged(found: string): HoldfastError {
-    if (this.#blocks.size === 0) return corruptData('entry', found);
+    if (this.#blocks.size === 0) return corruptDataError('entry', found);
     const first = [...this.#blocks.keys()].reduce((a, b) => Math.max(a, b));
-    return corruptData('entry', found, verifyBlock(first, this.readBlock(first)!) + 1);
+    return corruptDataError('entry', found, verifyBlock(first, this.readBlock(first)!) + 1);
   }
 
   #setLocation(first: number, location: BlockLocation): void {

@@ -1,7 +1,7 @@
 /** The data of a store as streams, and their digest, by which two stores are compared. */
 import { createHash, type Hash } from 'node:crypto';
 import type { Entry, LogIndex, LogStore, RecoveredLog, SnapshotMeta } from '../contract.ts';
-import { corruptData } from '../errors.ts';
+import { corruptDataError } from '../errors.ts';
 import { encodeSnapshotMeta } from '../record-codec.ts';
 import { contentOf } from '../snapshot-content.ts';
 
@@ -28,7 +28,7 @@ async function* batchesIn(store: LogStore, found: RecoveredLog): AsyncGenerator<
   let next = (found.snapshot?.index ?? 0) + 1;
   while (next <= found.lastIndex) {
     const entries = await store.slice(next as LogIndex, found.lastIndex, BATCH_BYTES);
-    if (entries.length === 0) throw corruptData('entry', 'it is missing', next);
+    if (entries.length === 0) throw corruptDataError('entry', 'it is missing', next);
     yield entries;
     next += entries.length;
   }

@@ -24,7 +24,7 @@ import {
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
-import { unusablePlace } from '../directory.ts';
+import { dataDirectoryError } from '../directory.ts';
 
 /** Captured at load time, since test frameworks replace the global timers with fakes. */
 const { clearInterval, setInterval, setTimeout } = globalThis;
@@ -144,7 +144,7 @@ export async function becomesSilent(
     }
     return true;
   } catch (error) {
-    throw unusablePlace(path, error);
+    throw dataDirectoryError(path, error);
   }
 }
 

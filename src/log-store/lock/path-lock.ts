@@ -12,7 +12,7 @@
  */
 import { statSync } from 'node:fs';
 import { HoldfastError } from '../../base/index.ts';
-import { unusablePlace } from '../directory.ts';
+import { dataDirectoryError } from '../directory.ts';
 import { lockFile, type KernelLock } from './kernel-lock.ts';
 import { becomesSilent, OwnerFile } from './owner-file.ts';
 import { claimName } from './name-lock.ts';
@@ -68,7 +68,7 @@ function identify(path: string): string {
     const { dev, ino } = statSync(path, { bigint: true });
     return `${dev}-${ino}`;
   } catch (error) {
-    throw unusablePlace(path, error);
+    throw dataDirectoryError(path, error);
   }
 }
 
@@ -77,7 +77,7 @@ async function orInUse<T>(path: string, claim: Promise<T>): Promise<T> {
     return await claim;
   } catch (error) {
     const isTaken = error instanceof Error && 'code' in error && TAKEN.has(error.code);
-    throw isTaken ? inUse(path, error) : unusablePlace(path, error);
+    throw isTaken ? inUse(path, error) : dataDirectoryError(path, error);
   }
 }
 

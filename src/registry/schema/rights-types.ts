@@ -12,7 +12,7 @@ export type Verb = 'read' | 'write' | 'lock';
  * Cluster-wide permissions: see sessions and clients; operate the cluster; take backups; change
  * permissions and members.
  */
-export type Power = 'sessions' | 'operate' | 'backup' | 'admin';
+export type ClusterPermission = 'sessions' | 'operate' | 'backup' | 'admin';
 
 /** Names from `start` (included) to `end` (excluded); to the last one if `end` is undefined. */
 interface NameRange {
@@ -30,7 +30,7 @@ export interface Grant extends NameRange {
 export interface Role {
   readonly id: number;
   readonly name: ByteString;
-  readonly powers: readonly Power[];
+  readonly powers: readonly ClusterPermission[];
   /** Whether nodes with an audit file log the reads of this role's users. */
   readonly auditsReads: boolean;
   readonly grants: readonly Grant[];
@@ -117,7 +117,7 @@ export interface RightsRecords {
 /** One permission that a request requires. */
 export type RequiredPermission =
   | ({ readonly type: 'names'; readonly kind: NameKind; readonly verb: Verb } & NameRange)
-  | { readonly type: 'power'; readonly power: Power }
+  | { readonly type: 'power'; readonly power: ClusterPermission }
   /** The session must belong to the login's user, unless that user has `operate`. */
   | { readonly type: 'session'; readonly session: SessionId }
   /** The login must belong to this user, unless the login's user has `admin`. */

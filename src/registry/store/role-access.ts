@@ -2,7 +2,7 @@ import type {
   Grant,
   NameKind,
   RequiredPermission,
-  Power,
+  ClusterPermission,
   Role,
   Verb,
 } from '../schema/rights-types.ts';
@@ -17,7 +17,7 @@ type Uses = Readonly<Record<Verb, NameRanges>>;
 
 /** The combined permissions of a set of roles. */
 export class Access {
-  readonly powers: ReadonlySet<Power>;
+  readonly powers: ReadonlySet<ClusterPermission>;
   readonly auditsReads: boolean;
   readonly #names: Readonly<Record<NameKind, Uses>>;
 

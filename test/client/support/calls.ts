@@ -7,6 +7,6 @@ import { registrySettings } from '../../../src/client/values/settings.ts';
 /** Makes the `RegistryCalls` of a client over any link. */
 export function callsOver(link: Link, environment: ClientEnvironment): RegistryCalls {
   return new RegistryCalls(link, environment, registrySettings({}), (calls) => {
-    return new SessionChoice(calls);
+    return new SessionChoice(calls, () => Promise.reject(new Error('no locks here')));
   });
 }

@@ -14,7 +14,7 @@ import { crc32 } from 'node:zlib';
 import {
   BackedLogStore,
   BlockBackend,
-  corruptData,
+  corruptDataError,
   syncDirectory,
 } from '../../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../../../src/log-store/index.ts';
@@ -91,7 +91,8 @@ export class ReferenceMedium implements BlockMedium {
       if (rest.length < HEADER_BYTES) break;
       const length = rest.readUInt32LE(0);
       const checksum = rest.readUInt32LE(4);
-      if (crc32(rest.subarray(0, 4)) !== checksum) throw corruptData('entry', 'a wrong length');
+      if (crc32(rest.subarray(0, 4)) !== checksum)
+        throw corruptDataError('entry', 'a wrong length');
       if (rest.length < length) break;
       this.#apply(deserialize(rest.subarray(HEADER_BYTES, length)));
       at += length;

@@ -6,7 +6,7 @@ import {
   NODE,
   withLogin,
   type Grant,
-  type Power,
+  type ClusterPermission,
   type Revision,
   type RightsCommand,
   type User,
@@ -52,7 +52,7 @@ export class ClosedService extends TestService {
   }
 
   /** Gives the role of this name these rights, and no others. */
-  role(name: string, grants: readonly Grant[], powers: readonly Power[] = []): number {
+  role(name: string, grants: readonly Grant[], powers: readonly ClusterPermission[] = []): number {
     const id = this.#roles.get(name) ?? 0;
     const role = { id, name, powers, auditsReads: false, grants };
     const made = this.change({ type: 'putRole', at: ANY, role });
@@ -61,7 +61,11 @@ export class ClosedService extends TestService {
   }
 
   /** Opens a channel for a user with one role, which has the same name. */
-  client(name: string, grants: readonly Grant[], powers: readonly Power[] = []): TestChannel {
+  client(
+    name: string,
+    grants: readonly Grant[],
+    powers: readonly ClusterPermission[] = [],
+  ): TestChannel {
     return new TestChannel(this.service, this.user(name, [this.role(name, grants, powers)]));
   }
 }

@@ -1,4 +1,4 @@
-import type { LockDetails, LockPlace, Registry } from '../../../client/index.ts';
+import type { LockDetails, LockQueueEntry, Registry } from '../../../client/index.ts';
 import type { LocksView, LockView, QueueEntryView } from '../page/data.ts';
 import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
 import type { LoginAccess } from '../http-node.ts';
@@ -109,14 +109,14 @@ async function viewOf(lock: LockDetails, source: Source): Promise<LockView> {
 async function queueEntriesOf(
   { nameBytes, holders, waiting }: LockDetails,
   { registry, pointInTime }: Source,
-): Promise<readonly LockPlace[]> {
+): Promise<readonly LockQueueEntry[]> {
   if (waiting === 0) return holders;
   const queue = await registry.lockQueue(nameBytes, readAt(pointInTime));
   return [...holders, ...queue.filter(({ held }) => !held).slice(0, MAX_WAITING)];
 }
 
 async function queueEntryOf(
-  place: LockPlace,
+  place: LockQueueEntry,
   { pointInTime, sessions }: Source,
 ): Promise<QueueEntryView> {
   const { session, token, mode, permits, delayed, remainingMs, since } = place;

@@ -10,7 +10,7 @@ import type {
   Grant,
   Login,
   LoginMethod,
-  Power,
+  ClusterPermission,
   Quota,
   RightsResponse,
   RightsCommand,
@@ -32,7 +32,7 @@ export const RightsQueryTag = { rights: 36 } as const;
 const KINDS: readonly Grant['kind'][] = ['keys', 'maps', 'tables', 'machines'];
 /** Verbs and powers are encoded as bit sets: the index in each list is the bit number. */
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
-const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
+const POWERS: readonly ClusterPermission[] = ['sessions', 'operate', 'backup', 'admin'];
 const AUDITED = 1 << POWERS.length;
 const LOGIN_METHODS: readonly LoginMethod['type'][] = ['password', 'token', 'certificate'];
 
