@@ -148,6 +148,7 @@ test('[LOCK-172] unlock with the handle of an ended hold ends no other hold', as
 
 test('[LOCK-172] unlock with a token rejects a call in flight that gets this token', async () => {
   for (const [kind, take] of Object.entries(HOLDS_IN_SESSION)) {
+    if (kind === 'put') continue;
     const { time, registry } = harness();
     const { session, token } = await time.until(registry.lock(NAME));
     const taking = failure(take(registry, NAME, session));
@@ -156,6 +157,31 @@ test('[LOCK-172] unlock with a token rejects a call in flight that gets this tok
     assert.equal((await time.until(taking)).code, 'not-held', kind);
     assert.equal(await time.until(holderOf(registry)), undefined, kind);
   }
+});
+
+test('[LOCK-172] unlock with a token ends a put in flight, not the hold around it', async () => {
+  const { time, registry } = harness();
+  const outer = await time.until(registry.lock(NAME));
+  const { session, token } = outer;
+  const putting = registry.put(NAME, 'v', { lock: true });
+  await time.advance(0);
+  await time.until(Promise.all([putting, registry.unlock(NAME, { session, token })]));
+  assert.equal(await time.until(holderOf(registry)), token);
+  await time.until(outer.unlock());
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-172] unlock with a token leaves the lock to a function until it returns', async () => {
+  const { time, registry } = harness();
+  const outer = await time.until(running(registry, NAME, {}));
+  const { session, token, signal } = outer;
+  await time.until(registry.unlock(NAME, { session, token }));
+  assert.equal((signal!.reason as HoldfastError).code, 'not-held');
+  await time.until((await time.until(registry.lock(NAME, { session }))).unlock());
+  await time.advance(1_000);
+  assert.equal(await time.until(holderOf(registry)), token);
+  assert.equal((await time.until(failure(outer.end()))).code, 'not-held');
+  assert.equal(await time.until(holderOf(registry)), undefined);
 });
 
 test('[LOCK-175] a put with lock keeps the lock if the last hold ends meanwhile', async () => {

@@ -181,7 +181,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   lock(name: Key, options?: LockOptions): Promise<Lock>;
   /**
    * Releases a lock, given the holder's session and token. Rejects with `not-held` when they do not
-   * match. Given the handle of `lock` or `acquire`, it ends only that hold.
+   * match. Given the handle of `lock` or `acquire`, it ends only that hold, and after a put with
+   * `lock` only the hold of the puts. A function of `withLock` keeps the lock until it returns.
    */
   unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void>;
   /**

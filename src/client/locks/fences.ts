@@ -41,8 +41,8 @@ export class Fence implements QueueEntryRef {
   /** The running functions of `withLock`. Only their return ends their part in the fence. */
   functions = 0;
   hasPut = false;
-  /** The puts with `lock` that no `unlock` has matched yet. The first `unlock` ends their hold. */
-  unmatchedPuts = 0;
+  /** Whether a put with `lock` was called under this grant, whatever its outcome. */
+  wasPut = false;
   /** Whether the session was opened for this grant, as `acquire` does. */
   ownsSession = false;
   /** Set once the queue entry is known to be gone. */
@@ -63,7 +63,7 @@ export class Fence implements QueueEntryRef {
 
   addPut(): void {
     this.hasPut = true;
-    this.unmatchedPuts++;
+    this.wasPut = true;
   }
 
   /** Whether the lock was taken in the registry's own session, which may be replaced by now. */
@@ -125,6 +125,7 @@ export class Fences {
       if (!isReplaced || other.token > fence.token) continue;
       if (other.token === ANY_TOKEN && other.session === fence.session) {
         other.latestToken = Math.max(other.latestToken, fence.token);
+        fence.wasPut = true;
         continue;
       }
       other.removal ??= new HoldfastError('not-held', `token ${fence.token} has replaced it`);
@@ -140,37 +141,23 @@ export class Fences {
   }
 
   /**
-   * Follows `Registry.unlock` with a token: ends the hold of a put, or else those of handles that
-   * are not binding. Returns `surplus` if it must release nothing: the put's hold has ended
-   * already, or is in doubt while a function runs under the lock.
+   * Follows `Registry.unlock` with a token, and returns the fence of that grant. The call ends the
+   * hold of the puts. If no put has shared the grant, it ends the handles that are not binding.
    */
-  unlocked({ name, session, token }: QueueEntryRef): 'surplus' | undefined {
+  unlocked({ name, session, token }: QueueEntryRef, isOfPut: boolean): Fence | undefined {
     const fence = this.#withToken(name, token, session);
     const inDoubt = this.#withToken(name, ANY_TOKEN, session);
     if (inDoubt !== undefined) {
       // With any other token, only the put's result shows whether this ends its hold.
       const isCurrent = fence?.seemsHeld === true && token >= inDoubt.latestToken;
-      // Inside another put, each put in doubt has an `unlock` of its own.
-      if (isCurrent && fence.hasPut) fence.unmatchedPuts += inDoubt.handles;
       if (isCurrent || (inDoubt.hasSessionEnded && fence === undefined)) this.#endHolds(inDoubt);
-      if (isCurrent && fence.functions > 0 && !fence.hasPut) return 'surplus';
     }
     if (fence === undefined) return undefined;
-    if (fence.unmatchedPuts > 0) {
-      fence.unmatchedPuts--;
-      if (!fence.hasPut) return 'surplus';
-      fence.hasPut = false;
-    } else if (!fence.ownsSession) {
-      fence.handles = 0;
-    }
+    fence.hasPut = false;
+    fence.wasPut ||= isOfPut;
+    if (!fence.wasPut && !fence.ownsSession) fence.handles = 0;
     this.#removeIfUnused(fence);
-    return undefined;
-  }
-
-  /** Counts a put whose hold was ended in flight. It may still get its own `unlock`. */
-  putEnded({ name, token }: QueueEntryRef): void {
-    const fence = this.#withToken(name, token);
-    if (fence !== undefined) fence.unmatchedPuts++;
+    return fence;
   }
 
   /**
@@ -187,6 +174,7 @@ export class Fences {
     // has no signal, so a rejection must have reported the loss first.
     const mayLockAgain = fence.wasReported && fence.handles + fence.functions === 0;
     const locks = command.type === 'put' && command.lock;
+    fence.wasPut ||= locks;
     if (locks && (mayLockAgain || fence.token === ANY_TOKEN)) return command;
     const { loss } = fence;
     if (loss !== undefined) return this.#report(fence, fencedError(fence, loss));

@@ -48,7 +48,6 @@ export class Hold implements Lock {
   readonly #acting: ActingSession;
   /** Whether this hold counts in its fence, which it does until its caller first ends it. */
   #isFenced = true;
-  #hasFunction = false;
   /** The lock session that this hold keeps open, until the hold has ended. */
   #lockSession: LockSession | undefined = undefined;
   /**
@@ -158,10 +157,10 @@ export class Hold implements Lock {
             this.claim.gone();
           } else if (error.code !== 'closed' && (this.#isFenced || this.isOverdue)) {
             this.fence.removal = error;
-            void this.#host.waitOutLoss(this.entry, acting, this.claim.twin('loss'));
+            void this.#host.waitOutLoss(this.entry, acting, this.claim.ofLoss());
           }
           // The caller of a handle may never unlock it. A function's hold ends with its return.
-          if (!this.#hasFunction) this.claim.stopCounting();
+          if (this.claim.kind !== 'function') this.claim.stopCounting();
           lost(error);
         }),
       () => this.#checkDeadline(),
@@ -267,7 +266,7 @@ export class Hold implements Lock {
    * the lock at the same time.
    */
   async run<T>(body: (held: HeldLock) => Promise<T>): Promise<T> {
-    this.#hasFunction = true;
+    this.claim.kind = 'function';
     const { name, session, token, signal } = this;
     signal.throwIfAborted();
     let failure: unknown;

@@ -24,7 +24,7 @@ import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import type { Fences } from './fences.ts';
-import { Hold, lostError } from './hold.ts';
+import { Hold, isOver, lostError } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 import { LockSessions } from './lock-sessions.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
@@ -254,10 +254,7 @@ export class LockCalls {
 
   /** Counts the hold of a put, if this client opened its session. */
   #heldByPut(entry: QueueEntryRef, acting: ActingSession, claim: Claim): void {
-    if (claim.unlockedToken === entry.token) {
-      this.fences.putEnded(entry);
-      return claim.leave();
-    }
+    if (claim.unlockedToken === entry.token) return claim.leave();
     claim.queued(entry.token);
     try {
       claim.holds();
@@ -267,10 +264,7 @@ export class LockCalls {
     if (!(acting instanceof ClientSession)) return claim.leave();
     this.fences.granted(entry, acting).addPut();
     this.#lockSessions.find(entry.session)?.granted(entry.name, claim);
-    // The `unlock` of an earlier put has failed, and may still be called again.
-    if (this.#putHolds.find(entry)?.isEnded === true) this.fences.putEnded(entry);
-    if (acting.isLive) this.#putHolds.add(entry, acting, claim);
-    else claim.leave();
+    this.#putHolds.add(entry, acting, claim);
     if (this.#isClosed) this.#releaseAtClose(entry, acting);
   }
 
@@ -284,10 +278,7 @@ export class LockCalls {
     throw new HoldfastError('session-expired', `${text}: take it in a new session`);
   }
 
-  /**
-   * Ends the hold of a handle, or else that of a put. With neither, releases the lock for all
-   * callers of the session.
-   */
+  /** Ends the hold of a handle, or else the holds that have this session and token. */
   async unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void> {
     const key = encodeKey(name, 'name');
     const session = wholeNumber(lock?.session, 'session') as SessionId;
@@ -299,24 +290,39 @@ export class LockCalls {
       await lock.unlock(options);
       throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
     }
-    const ofPut = this.#putHolds.find(entry);
-    const isSurplus = ofPut?.isEnded !== true && this.fences.unlocked(entry) === 'surplus';
-    // All puts of a session are one hold, which includes those that have no result yet.
-    if (isSurplus || ofPut !== undefined) this.locks.claims.endPutsInFlight(entry);
-    if (isSurplus) return;
-    if (ofPut?.claim.isShared() === true) {
-      this.#putHolds.remove(entry);
-      return this.locks.releaseInBackground(entry, ofPut.claim);
+    await this.#unlockByToken(entry, deadline, options);
+  }
+
+  /**
+   * Once a put with `lock` has shared a grant, its token ends only the hold of the puts, however
+   * often it is passed. Otherwise it aborts all holds. A running function always keeps the lock.
+   */
+  async #unlockByToken(
+    entry: QueueEntryRef,
+    deadline: CallDeadline,
+    options: CallOptions | undefined,
+  ): Promise<void> {
+    const { claims } = this.locks;
+    const counted = this.#putHolds.find(entry)?.claim;
+    const isOfPut = claims.endPendingPuts(entry) || counted !== undefined;
+    const fence = this.fences.unlocked(entry, isOfPut);
+    this.#putHolds.remove(entry);
+    if (fence !== undefined && fence.functions > 0 && isOver(fence.loss)) {
+      counted?.leave();
+      throw fence.loss;
     }
+    const ofPut = counted ?? (isOfPut || fence?.wasPut === true ? claims.ofPut(entry) : undefined);
+    if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
     const release = async (): Promise<void> => {
       await this.#calls.inSession(undefined, deadline, false, (acting) =>
         this.locks.unlock(entry, acting, options),
       );
     };
-    const text = `lock '${textOf(key)}' was released by another call of this client`;
-    const reason = (): HoldfastError => new HoldfastError('not-held', text);
-    const released = this.locks.claims.forceRelease(entry, reason, release);
-    await (ofPut === undefined ? released : this.#putHolds.endWith(entry, ofPut, released));
+    const text = `lock '${textOf(entry.name)}' was released by another call of this client`;
+    const released = claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);
+    if (ofPut === undefined) return await released;
+    const session = this.#calls.sessions.find(entry.session);
+    await this.#putHolds.endWith(entry, session, claims.ofPut(entry), released);
   }
 
   async breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {

@@ -21,8 +21,11 @@ export class Claim {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined = undefined;
   isHeld = false;
-  /** A `put` is one with `lock`. A `loss` keeps a lost lock taken until its lock-delay is over. */
-  kind: 'call' | 'put' | 'loss' = 'call';
+  /**
+   * A `put` is one with `lock`. A `function` keeps the lock taken until it has returned, and a
+   * `loss` keeps a lost lock taken until its lock-delay is over.
+   */
+  kind: 'call' | 'put' | 'function' | 'loss' = 'call';
   /** The token with which `unlock` has ended the hold of this put before its result arrived. */
   unlockedToken: FencingToken | undefined = undefined;
   onForcedRelease: ((error: HoldfastError) => void) | undefined = undefined;
@@ -91,10 +94,10 @@ export class Claim {
     return this.#entry.current?.claims.some((one) => one !== this && one.#mayUse(this)) === true;
   }
 
-  /** Returns another claim that holds the same queue entry. */
-  twin(kind: Claim['kind']): Claim {
+  /** Returns a claim that keeps the same queue entry after this caller has lost it. */
+  ofLoss(): Claim {
     const twin = new Claim(this.#entry);
-    twin.kind = kind;
+    twin.kind = 'loss';
     twin.#found = this.#found;
     twin.token = this.token;
     twin.isHeld = true;
@@ -275,11 +278,23 @@ export class LockClaims {
     this.#entryOf(name, session).closeWhile(release);
   }
 
-  /** Ends the holds that the session's puts in flight get with this token. */
-  endPutsInFlight({ name, session, token }: QueueEntryRef): void {
-    for (const claim of this.#entries.get(name)?.get(session)?.claims ?? []) {
-      if (claim.kind === 'put' && !claim.isHeld) claim.unlockedToken = token;
-    }
+  /** Ends the holds that pending puts get with this token. Returns whether there are any. */
+  endPendingPuts({ name, session, token }: QueueEntryRef): boolean {
+    const claims = this.#entries.get(name)?.get(session)?.claims ?? [];
+    const pending = claims.filter(({ kind, isHeld }) => kind === 'put' && !isHeld);
+    for (const claim of pending) claim.unlockedToken = token;
+    return pending.length > 0;
+  }
+
+  /** Returns a claim for the `unlock` of a put that has none with this token. */
+  ofPut({ name, session, token }: QueueEntryRef): Claim {
+    const entry = this.#entryOf(name, session);
+    const claim = new Claim(entry);
+    if (entry.claims.some((one) => one.isBorrowed && one.token === token)) claim.found(token);
+    claim.kind = 'put';
+    claim.queued(token);
+    claim.holds();
+    return claim;
   }
 
   /** The queue entries that hold their locks. */
@@ -293,8 +308,9 @@ export class LockClaims {
   }
 
   /**
-   * Releases a queue entry for all of its callers. Their holds end with `reason` before `release`
-   * runs, and new callers wait until that has settled. A lost lock is left to its `loss` claim.
+   * Releases a queue entry for all of its callers. Their signals abort with `reason` before
+   * `release` runs, and new callers wait until that has settled. If the entry has a `function` or a
+   * `loss`, the end of that claim releases it instead.
    */
   forceRelease(
     { name, session, token }: QueueEntryRef,
@@ -303,11 +319,12 @@ export class LockClaims {
   ): Promise<void> {
     const entry = this.#entryOf(name, session);
     const claims = [...entry.claims];
-    const isLost = claims.some((one) => one.token === token && one.kind === 'loss');
-    const released = isLost ? Promise.resolve() : release();
+    const sharing = claims.filter((one) => one.token === token);
+    const ended = sharing.filter(({ kind }) => kind === 'call' || kind === 'put');
+    const released = ended.length < sharing.length ? Promise.resolve() : release();
     entry.closeWhile(released);
     entry.deferred = entry.deferred.filter((one) => one.token !== token);
-    for (const one of claims) if (one.token === token && one.kind !== 'loss') one.leave();
+    for (const one of ended) one.leave();
     for (const one of claims) one.forced(token, reason);
     return released;
   }

@@ -6,9 +6,7 @@ import type { Claim } from './lock-claims.ts';
 
 interface PutHold {
   readonly entry: QueueEntryRef;
-  claim: Claim;
-  /** Whether `unlock` has ended the hold, but has not released the lock yet. */
-  isEnded: boolean;
+  readonly claim: Claim;
 }
 
 /** A session has one such hold of a lock, however many of its puts have taken that lock. */
@@ -17,10 +15,12 @@ export class PutHolds {
   readonly #holds = new Map<number, Map<ByteString, PutHold>>();
 
   /** Records a hold. It replaces an earlier one, and ends with its session at the latest. */
-  add(entry: QueueEntryRef, session: Session, claim: Claim): void {
-    const holds = this.#holds.get(session.id) ?? this.#begin(session);
-    holds.get(entry.name)?.claim.leave();
-    holds.set(entry.name, { entry, claim, isEnded: false });
+  add(entry: QueueEntryRef, session: Session | undefined, claim: Claim): void {
+    const other = this.ofSession(entry.session, entry.name);
+    const isOutdated = other !== undefined && other.entry.token > entry.token;
+    if (isOutdated || session === undefined || session.signal.aborted) return claim.leave();
+    other?.claim.leave();
+    (this.#holds.get(session.id) ?? this.#begin(session)).set(entry.name, { entry, claim });
   }
 
   find({ name, session, token }: QueueEntryRef): PutHold | undefined {
@@ -40,11 +40,14 @@ export class PutHolds {
    * Ends a hold whose release has just begun. Its record stays, uncounted, until the entry is gone:
    * a repeated `unlock` then ends no other hold, and `close` still releases the lock.
    */
-  async endWith(entry: QueueEntryRef, hold: PutHold, released: Promise<void>): Promise<void> {
-    const claim = hold.claim.twin('put');
+  async endWith(
+    entry: QueueEntryRef,
+    session: Session | undefined,
+    claim: Claim,
+    released: Promise<void>,
+  ): Promise<void> {
     claim.stopCounting();
-    hold.claim = claim;
-    hold.isEnded = true;
+    this.add(entry, session, claim);
     const gone = (): void => {
       claim.gone();
       this.remove(entry);
