@@ -1,5 +1,6 @@
 /** The public API as Markdown: a page of all names, and one for each entry of the package. */
 import { format } from 'prettier';
+import { FIRST_NAMES, TASK_TITLES, taskOf } from './api-tasks.ts';
 import type { Declared, Kind } from './declarations.ts';
 import { GENERATED, inCells, type Page } from './page.ts';
 import type { Entry } from './public-api.ts';
@@ -116,42 +117,64 @@ function slugOf(heading: string): string {
     .replaceAll(' ', '-');
 }
 
+function table(rows: readonly string[]): string {
+  return ['| name | purpose |', '|---|---|', ...rows].join('\n');
+}
+
 function overview(pages: readonly EntryPage[], places: Places): string {
-  const parts = pages.map(({ entry, file, sections, elsewhere }) => {
-    const rows = sections
-      .filter(({ title }) => title !== UNEXPORTED)
-      .flatMap(({ members }) => members)
-      .map((one) => {
-        const { slug } = places.get(one)!;
-        const link = `[\`${one.name}\`](api/${file}#${slug})`;
-        return inCells(link, one.kind, summaryOf(one));
-      });
-    const rest = elsewhere.length === 0 ? [] : [alsoExports(elsewhere, pages)];
-    return [
-      `## [\`${entry.specifier}\`](api/${file})`,
-      ...rest,
-      ['| name | kind | |', '|---|---|---|', ...rows].join('\n'),
-    ].join('\n\n');
+  const link = (text: string, one: Declared): string => {
+    const { file, slug } = places.get(one)!;
+    return `[\`${text}\`](api/${file}#${slug})`;
+  };
+  const main = pages[0]!.entry.exports;
+  const first = FIRST_NAMES.map(([call, name, use]) => {
+    return inCells(
+      link(
+        call,
+        main.find((one) => one.name === name)!,
+      ),
+      use,
+    );
   });
+  const all = pages.flatMap(({ entry, sections }) =>
+    sections
+      .filter(({ title }) => title !== UNEXPORTED)
+      .flatMap(({ members }) => members.map((one) => ({ one, from: entry.specifier }))),
+  );
+  const tasks = TASK_TITLES.flatMap((title) => {
+    const members = all.filter(({ one }) => taskOf(one) === title);
+    const types = members.filter(({ one }) => one.kind === 'type');
+    const rows = members
+      .filter(({ one }) => one.kind !== 'type')
+      .map(({ one, from }) => {
+        const origin = main.includes(one) ? '' : ` From \`${from}\`.`;
+        return inCells(link(one.name, one), summaryOf(one) + origin);
+      });
+    const names = types.map(({ one }) => link(one.name, one)).join(', ');
+    return [
+      `## ${title}`,
+      rows.length === 0 ? [] : table(rows),
+      names === '' ? [] : `Types: ${names}.`,
+    ].flat();
+  });
+  const modules = pages.map(({ entry, file }) => `[\`${entry.specifier}\`](api/${file})`);
   return [
     GENERATED,
     '# API',
-    'Everything that the package exports, by the module that programs import it from.',
-    ...parts,
+    'Most programs need only these names from `holdfast`. Nodes and clients both have a ' +
+      '`registry`, and every setting has a default.',
+    table(first),
+    'The sections below list all exports by task. ' +
+      `Each module has its own page: ${modules.join(', ')}. ` +
+      '`holdfast` also exports everything that `holdfast/client` does.',
+    ...tasks,
   ].join('\n\n');
 }
 
 /** The first sentence, unless the comment begins with a list. */
 function summaryOf({ comment }: Declared): string {
-  const [prose = ''] = proseOf(comment).split(/^- |\n\n|^```/m);
+  const [prose = ''] = proseOf(comment.replace(/^@deprecated /, '')).split(/^- |\n\n|^```/m);
   return /^[\s\S]*?\.(?=\s|$)/.exec(prose)?.[0] ?? prose.trim().replace(/:$/, '.');
-}
-
-function alsoExports(elsewhere: readonly Declared[], pages: readonly EntryPage[]): string {
-  const names = pages
-    .filter(({ sections }) => sections.some(({ members }) => members.includes(elsewhere[0]!)))
-    .map(({ entry }) => `\`${entry.specifier}\``);
-  return `It also exports everything that ${names.join(', ')} does.`;
 }
 
 async function entryText(page: EntryPage, places: Places): Promise<string> {

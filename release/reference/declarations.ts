@@ -29,6 +29,8 @@ export type Kind = 'class' | 'function' | 'value' | 'type';
 export interface Declared {
   readonly name: string;
   readonly kind: Kind;
+  /** The source file that declares it. */
+  readonly path: string;
   /** The doc comment without its stars. */
   readonly comment: string;
   readonly code: string;
@@ -96,6 +98,7 @@ export class DeclarationReader {
     const declared: Declared = {
       name: symbol.name,
       kind: kindOf(first),
+      path: sourceOf(first.getSourceFile().fileName),
       comment: nodes.map(commentOf).filter(Boolean).join('\n\n'),
       code: nodes.map((node) => this.#codeOf(node)).join('\n'),
       uses,

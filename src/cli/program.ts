@@ -33,6 +33,28 @@ import { addVerifyCommand } from './commands/verify.ts';
 import { addWatchCommand } from './commands/watch.ts';
 import { withGlobalOptions } from './context.ts';
 
+const FIRST_HEADING = 'Start here:';
+/** The commands that the help lists first, instead of in their groups. */
+const FIRST = new Set(['dev', 'put', 'get', 'delete', 'list', 'watch', 'lock', 'status']);
+
+/** The headings of the help, in its order, each with the functions that add its commands. */
+const GROUPS: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
+  [FIRST_HEADING]: [addDevCommand],
+  'Keys and their history:': [addKeyCommands, addTxnCommands, addWatchCommand, addChangesCommand],
+  'Locks and sessions:': [
+    addLockCommands,
+    addLockListCommands,
+    addElectCommand,
+    addSessionCommands,
+  ],
+  'Jobs and shared state:': [addJobCommands, addMapCommands, addTableCommands, addMachineCommands],
+  'Run a cluster:': [addServeCommand, addConfigCommand, addClusterCommands, addLevelCommands],
+  'Users and permissions:': [addAccessCommands, addUserCommands, addRoleCommands, addQuotaCommands],
+  'Back up and restore:': [addSnapshotCommands, addRecoverCommand],
+  'Move data:': [addImportCommand, addExportCommand, addChangeStoreCommand],
+  'Diagnose:': [addStatusCommand, addVerifyCommand, addDebugCommand, addLogLevelCommand],
+};
+
 function packageVersion(): string {
   const file = new URL('../../../package.json', import.meta.url);
   const parsed: { version?: string } = JSON.parse(readFileSync(file, 'utf8'));
@@ -53,40 +75,17 @@ Exit codes: 0 done; 1 rejected (locked, not found, no quorum); 2 bad usage;
 3 the outcome is unknown; 4 a member is missing (status --all).
 With -w json an error is JSON too, as the last line on stderr: {"error":{"code":...}}.
 
-Start with:
+Examples:
   holdfast dev                               a three-node cluster on this machine
   holdfast put greeting hello
   holdfast lock jobs/nightly -- ./backup.sh  run a command under a lock`,
     );
-  addKeyCommands(program);
-  addTxnCommands(program);
-  addLockCommands(program);
-  addLockListCommands(program);
-  addElectCommand(program);
-  addJobCommands(program);
-  addTableCommands(program);
-  addMapCommands(program);
-  addMachineCommands(program);
-  addWatchCommand(program);
-  addChangesCommand(program);
-  addImportCommand(program);
-  addExportCommand(program);
-  addSnapshotCommands(program);
-  addRecoverCommand(program);
-  addChangeStoreCommand(program);
-  addSessionCommands(program);
-  addStatusCommand(program);
-  addClusterCommands(program);
-  addLevelCommands(program);
-  addUserCommands(program);
-  addRoleCommands(program);
-  addQuotaCommands(program);
-  addAccessCommands(program);
-  addVerifyCommand(program);
-  addDebugCommand(program);
-  addLogLevelCommand(program);
-  addServeCommand(program);
-  addConfigCommand(program);
-  addDevCommand(program);
-  return program;
+  for (const [heading, adders] of Object.entries(GROUPS)) {
+    program.commandsGroup(heading);
+    for (const add of adders) add(program);
+  }
+  for (const command of program.commands) {
+    if (FIRST.has(command.name())) command.helpGroup(FIRST_HEADING);
+  }
+  return program.helpCommand(true);
 }

@@ -145,4 +145,5 @@ export const SERVICE_LIMIT_TABLE: SettingTable<ServiceLimits> = {
   slowRequestMs: { default: 1_000, range: POSITIVE_OR_ZERO },
 };
 
+/** The default limits that a node sets for its clients. */
 export const DEFAULT_SERVICE_LIMITS: ServiceLimits = defaultsOf(SERVICE_LIMIT_TABLE);

@@ -328,7 +328,16 @@ test('[CLI-13] help has examples, exit codes and every command', async () => {
   for (const word of ['Exit codes', 'put', 'lock', 'watch', 'import', 'serve', 'dev', 'status']) {
     assert.match(stdout, new RegExp(word));
   }
+  assert.match(stdout, /^Start here:\n {2}dev .*\n {2}put /m);
+  assert.doesNotMatch(stdout, /^Commands:|^ {2}access /m);
 });
+
+/** The examples of a deprecated command show its successor. */
+const DEPRECATED: Readonly<Record<string, string>> = {
+  'holdfast access close': 'holdfast auth enable',
+  'holdfast access open': 'holdfast auth disable',
+  'holdfast access status': 'holdfast auth status',
+};
 
 test('[CLI-13] the help of every command has an example', () => {
   const faults: string[] = [];
@@ -337,7 +346,8 @@ test('[CLI-13] the help of every command has an example', () => {
     let help = '';
     command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
     const [, shown = ''] = help.split('\nExamples:\n');
-    if (command.commands.length === 0 && !shown.includes(name)) faults.push(name);
+    const isShown = shown.includes(DEPRECATED[name] ?? name);
+    if (command.commands.length === 0 && !isShown) faults.push(name);
     for (const child of command.commands) visit(child, `${name} `);
   };
   const program = createProgram();
