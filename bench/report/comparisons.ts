@@ -1,4 +1,4 @@
-/** The comparisons of the file store with etcd, which `docs/performance.md` publishes. */
+/** The comparisons of the file store with etcd in `docs/reference/performance.md`. */
 import { isRate, medians, ratio, type Row } from '../measure/figures.ts';
 import { number } from './number.ts';
 

@@ -1,7 +1,7 @@
 # A three-node cluster on one machine, for trying Holdfast and for development. Run in this directory:
 #   docker compose up --build --wait
 #   docker compose exec a holdfast status
-# In production, run each node on its own machine: see docs/deployment.md.
+# In production, run each node on its own machine: see docs/operators/how-to/containers.md.
 name: holdfast
 
 x-node: &node

@@ -1,5 +1,5 @@
 # Deploys your own service with Holdfast embedded in each replica: `kubectl apply -k deploy/kubernetes-embedded`.
-# docs/deployment.md shows the program, and lists what to change first.
+# docs/operators/how-to/deploy-replicas.md shows the program, and lists what to change first.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,5 @@
-# A three-node Holdfast cluster: `kubectl apply -k deploy/kubernetes`. docs/deployment.md lists what to change first.
+# A three-node Holdfast cluster: `kubectl apply -k deploy/kubernetes`.
+# docs/operators/how-to/kubernetes.md lists what to change first.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 # If you change the namespace, also change the host names in node.yaml, statefulset.yaml, backup/ and tls/.

@@ -3,7 +3,7 @@
 # The rules distinguish clusters by the label `job`, as in prometheus.yml in this directory. `critical` means that writes
 # fail now, or soon will. `warning` means that the cluster works, but will not survive the next fault, or is slow.
 #
-# A job that exports `holdfast_replica_ready` consists of auto-joining replicas (docs/replicas.md). Its targets change over
+# A job that exports `holdfast_replica_ready` consists of auto-joining replicas (docs/operators/how-to/deploy-replicas.md). Its targets change over
 # time, and most of them do not vote.
 groups:
   - name: holdfast
@@ -14,7 +14,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfastnoleader
+          runbook: docs/operators/runbooks/alerts.md#holdfastnoleader
           summary: '{{ $labels.instance }} has had no leader for 30 seconds'
           description: >-
             Writes and linearizable reads fail at this node. If the alert fires for all nodes, a majority of the voters is
@@ -34,7 +34,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfastnoquorum
+          runbook: docs/operators/runbooks/alerts.md#holdfastnoquorum
           summary: 'Only {{ $value }} nodes of {{ $labels.job }} respond, which is not a quorum of the voters'
           description: >-
             All writes fail. Start the missing nodes, or repair the network between them and Prometheus. The data is safe as
@@ -47,7 +47,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfastrestarts
+          runbook: docs/operators/runbooks/alerts.md#holdfastrestarts
           summary: '{{ $labels.instance }} keeps restarting'
           description: >-
             The process exits soon after each start. The last lines of its log give the reason. Until this is fixed, one
@@ -59,7 +59,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastnodedown
+          runbook: docs/operators/runbooks/alerts.md#holdfastnodedown
           summary: '{{ $labels.instance }} does not respond'
           description: >-
             The process is down, hung or unreachable. Check its service status and the last lines of its log, and restart
@@ -71,7 +71,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastmemberunreachable
+          runbook: docs/operators/runbooks/alerts.md#holdfastmemberunreachable
           summary: 'Member {{ $labels.peer }} is not connected to every other node'
           description: >-
             Run `holdfast status` to see which nodes cannot reach the member. If none can reach it, restart the member, or
@@ -83,7 +83,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastmemberlagging
+          runbook: docs/operators/runbooks/alerts.md#holdfastmemberlagging
           summary: 'Member {{ $labels.peer }} is {{ $value }} log entries behind'
           description: >-
             The member cannot take over at once if the leader fails. Compare its disk latency and CPU usage with those of
@@ -94,7 +94,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfasttwoclusters
+          runbook: docs/operators/runbooks/alerts.md#holdfasttwoclusters
           summary: 'The replicas of {{ $labels.job }} have found another cluster'
           description: >-
             The two clusters share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows
@@ -106,7 +106,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastfewvoters
+          runbook: docs/operators/runbooks/alerts.md#holdfastfewvoters
           summary: 'Only {{ $value }} replicas of {{ $labels.job }} are voters, which is fewer than configured'
           description: >-
             The cluster tolerates fewer faults than it should. Start more replicas: they become voters automatically.
@@ -117,7 +117,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastreplicanotready
+          runbook: docs/operators/runbooks/alerts.md#holdfastreplicanotready
           summary: '{{ $labels.instance }} has not become ready for 5 minutes'
           description: >-
             The rollout is stalled. The replica's log, its `/readyz` and `holdfast status` show what it is waiting for.
@@ -129,7 +129,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastslowdisk
+          runbook: docs/operators/runbooks/alerts.md#holdfastslowdisk
           summary: 'Durable writes of {{ $labels.instance }} take up to {{ $value | humanizeDuration }}'
           description: >-
             Every write waits for the leader's disk, and for a majority of the disks. If this node is the leader, transfer
@@ -141,7 +141,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfastdiskfails
+          runbook: docs/operators/runbooks/alerts.md#holdfastdiskfails
           summary: '{{ $labels.instance }} cannot write to its log store'
           description: >-
             The node's log shows the error. If the disk is full, free some space: the node then resumes automatically. If
@@ -153,7 +153,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastunhealthy
+          runbook: docs/operators/runbooks/alerts.md#holdfastunhealthy
           summary: '{{ $labels.instance }} does not campaign in elections'
           description: >-
             `holdfast status` shows the reason: a slow or failing disk, or an operator has disabled campaigning on this
@@ -165,7 +165,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfaststatenearlimit
+          runbook: docs/operators/runbooks/alerts.md#holdfaststatenearlimit
           summary: 'The state uses {{ $value | humanizePercentage }} of its memory limit'
           description: >-
             At 100%, writes are rejected with `state-full`, while reads and deletes still work. Delete keys or give them a
@@ -176,7 +176,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfaststatefull
+          runbook: docs/operators/runbooks/alerts.md#holdfaststatefull
           summary: 'The state is full: writes are rejected with `state-full`'
           description: >-
             Reads, deletes and unlocks still work. Delete keys, or restart the nodes one at a time with more memory.
@@ -187,7 +187,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastsessionsnearlimit
+          runbook: docs/operators/runbooks/alerts.md#holdfastsessionsnearlimit
           summary: 'Open sessions have reached {{ $value | humanizePercentage }} of the limit'
           description: >-
             At 100%, no client can acquire a lock. A common cause is a program that opens sessions and never closes them:
@@ -198,7 +198,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfastsessionsrefused
+          runbook: docs/operators/runbooks/alerts.md#holdfastsessionsrefused
           summary: '{{ $labels.instance }} rejects new sessions, and therefore all new locks'
           description: >-
             Find the client with the most sessions with `holdfast session list`, and close its sessions with
@@ -210,7 +210,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastquotanearlimit
+          runbook: docs/operators/runbooks/alerts.md#holdfastquotanearlimit
           summary: '{{ $value }} quotas or users have reached 90% of their limit on {{ $labels.limit }}'
           description: >-
             `holdfast status` lists them when run with an operator's credentials. At 100%, their writes or new sessions are
@@ -222,7 +222,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastquotarefusals
+          runbook: docs/operators/runbooks/alerts.md#holdfastquotarefusals
           summary: 'Calls are rejected because of the limit {{ $labels.limit }}'
           description: >-
             Find the prefix with `holdfast quota list`, or the user with `holdfast user list`. Delete keys or close sessions,
@@ -234,7 +234,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastdeadletters
+          runbook: docs/operators/runbooks/alerts.md#holdfastdeadletters
           summary: '{{ $value }} timers or effects of state machine {{ $labels.machine }} have failed permanently'
           description: >-
             `holdfast machine dead-letters {{ $labels.machine }}` shows their errors. Remove the cause, then retry or discard them.
@@ -245,7 +245,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfasteffectold
+          runbook: docs/operators/runbooks/alerts.md#holdfasteffectold
           summary: 'An effect of state machine {{ $labels.machine }} has been pending for {{ $value | humanizeDuration }}'
           description: >-
             Its handler fails, hangs, is too slow, or is missing on the leader. `holdfast machine effects {{ $labels.machine }}`
@@ -258,7 +258,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastscheduleoverdue
+          runbook: docs/operators/runbooks/alerts.md#holdfastscheduleoverdue
           summary: 'Schedule {{ or $labels.queue "(name hidden)" }} has been due for {{ $value | humanizeDuration }} without a success'
           description: >-
             Its handler fails or hangs, or no process declares it. `holdfast jobs` shows its workers and last success, and
@@ -270,7 +270,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastbacklogold
+          runbook: docs/operators/runbooks/alerts.md#holdfastbacklogold
           summary: 'A job of queue {{ or $labels.queue "(name hidden)" }} has been due for {{ $value | humanizeDuration }}'
           description: >-
             The queue has no worker, or its workers are too slow. `holdfast jobs` shows the workers and the backlog.
@@ -280,7 +280,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook: docs/runbooks.md#holdfastmachinediverged
+          runbook: docs/operators/runbooks/alerts.md#holdfastmachinediverged
           summary: '{{ $labels.instance }} has stopped serving state machine {{ $labels.machine }}, whose results diverged'
           description: >-
             `apply` was changed without a new version, or is not deterministic. Restart the node with the earlier code soon,
@@ -291,7 +291,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastbackupold
+          runbook: docs/operators/runbooks/alerts.md#holdfastbackupold
           summary: 'The last backup is {{ $value | humanizeDuration }} old'
           description: >-
             This alert covers only clusters that have been backed up before. Check why the timer or job that runs
@@ -302,7 +302,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastsnapshotfails
+          runbook: docs/operators/runbooks/alerts.md#holdfastsnapshotfails
           summary: '{{ $labels.instance }} could not save a snapshot'
           description: >-
             The Raft log cannot be compacted, and grows until a snapshot is saved. The node's log shows the error: often the
@@ -316,7 +316,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastmanyelections
+          runbook: docs/operators/runbooks/alerts.md#holdfastmanyelections
           summary: 'The leader has changed {{ $value | humanize }} times in 15 minutes'
           description: >-
             Each leader change briefly pauses writes. First look for a slow disk, a blocked event loop or an unreliable
@@ -327,7 +327,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastcertificateends
+          runbook: docs/operators/runbooks/alerts.md#holdfastcertificateends
           summary: 'The certificate of {{ $labels.instance }}, or of its CA, expires in {{ $value | humanizeDuration }}'
           description: >-
             Once either certificate has expired, no node or client can connect to this node. The NOTE column of
@@ -339,7 +339,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastclientsrefused
+          runbook: docs/operators/runbooks/alerts.md#holdfastclientsrefused
           summary: '{{ $labels.instance }} rejects new clients, because it has reached a client limit'
           description: >-
             Have each program reuse one client instead of connecting for each call, and spread the clients over all nodes.
@@ -350,7 +350,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfastcallsrefused
+          runbook: docs/operators/runbooks/alerts.md#holdfastcallsrefused
           summary: '{{ $labels.instance }} rejects calls with {{ $labels.code }}'
           description: >-
             `overloaded` means that the node has reached its limit of pending calls: check whether the leader or its disk is
@@ -363,7 +363,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook: docs/runbooks.md#holdfasteventloopblocked
+          runbook: docs/operators/runbooks/alerts.md#holdfasteventloopblocked
           summary: 'The event loop of {{ $labels.instance }} was blocked {{ $value | humanize }} times in 5 minutes'
           description: >-
             Each stall lasted more than 250 ms. A leader that stalls for longer is replaced. Look for long synchronous work

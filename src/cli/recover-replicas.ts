@@ -7,7 +7,7 @@ import type { OfferResponse, OfferResult, OperatorLink } from '../embed/replica/
 import { usageError } from './exit.ts';
 import { printJson, printLine, type Format } from './output.ts';
 
-const BY_BACKUP = 'see "Recover from a backup" in docs/replicas.md';
+const BY_BACKUP = 'see "Recover from a backup" in docs/operators/runbooks/lost-replicas.md';
 const POLL_MS = 200;
 /** How long a silent replica is asked again. It may only be busy, and have the newest writes. */
 const SILENT_MS = 10_000;

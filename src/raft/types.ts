@@ -70,7 +70,7 @@ export interface Membership {
   readonly promotable: readonly NodeId[];
   /** Every node in the lists above, and no others. */
   readonly members: Readonly<Record<NodeId, Member>>;
-  /** The cluster's level, or version (see docs/upgrades.md). Never decreases. Absent: level 1. */
+  /** The cluster's level, or version. Never decreases. Absent: level 1. */
   readonly level?: number;
   /** The active version of the state machine. Never decreases. Absent: 1. */
   readonly machineVersion?: number;

@@ -114,7 +114,8 @@ export class MachineDigests {
     if (this.lacked.has(index) || machine === REGISTRY) {
       const why = this.lacked.has(index) ? 'lacks the migration' : 'has a machine that diverged';
       const what = 'so it serves neither keys nor locks: revisions and fencing tokens may differ';
-      return `this node ${why} at log index ${index}, ${what}. See docs/runbooks.md`;
+      const runbook = 'docs/operators/runbooks/diverged-machine.md';
+      return `this node ${why} at log index ${index}, ${what}. See ${runbook}`;
     }
     const [leaders, own] = this.runtimes.get(machine) ?? [];
     const cause =

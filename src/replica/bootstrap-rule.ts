@@ -25,7 +25,7 @@ const MUST_LIST =
   'publishNotReadyAddresses';
 export const IF_LOST: string =
   'If its majority is lost for good, run `holdfast recover`: see "A majority of replicas is ' +
-  'lost" in docs/replicas.md';
+  'lost" in docs/operators/runbooks/lost-replicas.md';
 
 export interface BootstrapView {
   readonly id: string;

@@ -23,7 +23,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: holdfast, severity: warning, queue: report }
             exp_annotations:
-              runbook: docs/runbooks.md#holdfastscheduleoverdue
+              runbook: docs/operators/runbooks/alerts.md#holdfastscheduleoverdue
               summary: Schedule report has been due for 1h 2m 0s without a success
               description: >-
                 Its handler fails or hangs, or no process declares it. `holdfast jobs` shows its
@@ -48,7 +48,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: holdfast, severity: warning }
             exp_annotations:
-              runbook: docs/runbooks.md#holdfastbacklogold
+              runbook: docs/operators/runbooks/alerts.md#holdfastbacklogold
               summary: A job of queue (name hidden) has been due for 17m 0s
               description: >-
                 The queue has no worker, or its workers are too slow. `holdfast jobs` shows the

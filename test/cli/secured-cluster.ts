@@ -1,4 +1,4 @@
-/** Nodes in processes of their own, with certificates as docs/security.md has them made. */
+/** Nodes in processes of their own, with certificates made as in the page "Set up TLS". */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -110,12 +110,14 @@ test('[REPLICA-56] the Deployment finds pods that are not ready, and lets them h
 });
 
 test('each alert names its section of the runbooks', () => {
-  const headings = readFileSync('docs/runbooks.md', 'utf8').matchAll(/^### (\w+)$/gm);
+  const headings = readFileSync('docs/operators/runbooks/alerts.md', 'utf8').matchAll(
+    /^### (\w+)$/gm,
+  );
   const sections = new Set([...headings].map(([, title = '']) => title));
   const { groups } = parse(readFileSync('deploy/prometheus/holdfast.rules.yml', 'utf8'));
   for (const { alert, annotations } of groups.flatMap(({ rules }: { rules: unknown }) => rules)) {
-    assert.ok(sections.delete(alert), `docs/runbooks.md has no section ${alert}`);
-    assert.equal(annotations.runbook, `docs/runbooks.md#${alert.toLowerCase()}`);
+    assert.ok(sections.delete(alert), `docs/operators/runbooks/alerts.md has no section ${alert}`);
+    assert.equal(annotations.runbook, `docs/operators/runbooks/alerts.md#${alert.toLowerCase()}`);
   }
   assert.deepEqual([...sections], [], 'sections without an alert');
 });

@@ -42,7 +42,11 @@ const SETTINGS = {
 };
 
 /** The pages from which newcomers copy programs, also into TypeScript. */
-const STRICT = new Set(['README.md', 'docs/getting-started.md']);
+const STRICT = new Set([
+  'README.md',
+  'docs/developers/tutorials/first-lock.md',
+  'docs/developers/tutorials/three-nodes.md',
+]);
 /** Errors for types that JavaScript cannot declare: of parameters, fields and lookups. */
 const UNTYPED = /^error TS70(?:05|06|08|19|31|34|53):/;
 

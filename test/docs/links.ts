@@ -3,18 +3,35 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path/posix';
 
 export function linkFaults(page: string): string[] {
-  const lines = withoutCode(page);
-  return lines.flatMap((line, i) =>
-    [...line.matchAll(/\]\((?!\w+:)([^)\s]+)\)/g)].flatMap(([, target = '']) => {
-      const fault = faultOf(page, target);
-      return fault === undefined ? [] : [`${page}:${i + 1}: ${fault}`];
-    }),
+  return linksOf(page).flatMap(({ line, target }) => {
+    const fault = faultOf(page, target);
+    return fault === undefined ? [] : [`${page}:${line}: ${fault}`];
+  });
+}
+
+/** The files and folders that a page links to, as paths in the repository. */
+export function linkedFiles(page: string): string[] {
+  return linksOf(page).map(({ target }) => fileOf(page, target));
+}
+
+function linksOf(page: string): { line: number; target: string }[] {
+  return withoutCode(page).flatMap((text, i) =>
+    [...text.matchAll(/\]\((?!\w+:)([^)\s]+)\)/g)].map(([, target = '']) => ({
+      line: i + 1,
+      target,
+    })),
   );
 }
 
-function faultOf(page: string, target: string): string | undefined {
-  const [path = '', heading] = target.split('#');
-  const file = path === '' ? page : join(dirname(page), path);
+function fileOf(page: string, target: string): string {
+  const [path = ''] = target.split('#');
+  return path === '' ? page : join(dirname(page), path);
+}
+
+/** Returns why a link of this page is dead, if it is. */
+export function faultOf(page: string, target: string): string | undefined {
+  const [, heading] = target.split('#');
+  const file = fileOf(page, target);
   if (!existsSync(file)) return `there is no ${file}`;
   if (heading === undefined || statSync(file).isDirectory()) return undefined;
   return headingsOf(file).has(heading) ? undefined : `${file} has no heading #${heading}`;

@@ -12,7 +12,8 @@ import { blocksOf } from './pages.ts';
 
 const APP = 'const app = { close: async () => {} };\n';
 
-const [present = '', server = ''] = blocksOf('docs/replicas.md').map(({ text }) => text);
+const PAGE = 'docs/developers/tutorials/replicas.md';
+const [present = '', server = ''] = blocksOf(PAGE).map(({ text }) => text);
 const earlier = blocksOf('test/docs/earlier/listings.md')[1]!.text;
 
 for (const [whose, jobs] of [

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path/posix';
 import { before, test } from 'node:test';
+import { linkedFiles } from '../docs/links.ts';
 
 interface Manifest {
   readonly bin: Readonly<Record<string, string>>;
@@ -42,6 +43,16 @@ test('the package contains all its entry points, with their types', () => {
   for (const file of ['README.md', 'LICENSE', 'SECURITY.md', 'SPEC.md', 'CHANGELOG.md']) {
     assert.ok(packed.has(file), file);
   }
+});
+
+test('every link of a packed page leads to a packed file or folder', () => {
+  const paths = [...packed];
+  const isPacked = (target: string): boolean =>
+    packed.has(target) || paths.some((path) => path.startsWith(join(target, '/')));
+  const dead = paths
+    .filter((path) => path.endsWith('.md'))
+    .flatMap((page) => linkedFiles(page).flatMap((to) => (isPacked(to) ? [] : `${page}: ${to}`)));
+  assert.deepEqual(dead, []);
 });
 
 test('every import of a packed module is packed too, or a dependency', () => {

@@ -1,4 +1,4 @@
-/** Runs the programs of the page "Jobs", and the one for NestJS, with their real frameworks. */
+/** Runs the programs of the tutorial on jobs, and the one for NestJS, with their real frameworks. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -52,7 +52,7 @@ export async function checkJobs(run, project) {
   const [raftPort, PORT] = [await freePort(), await freePort()];
   const DISCOVER = `local:${raftPort}-${raftPort}?expect=1`;
   for (const name of ['jobs.mjs', 'server.mjs', 'jobs.test.mjs']) {
-    save(directory, 'jobs.md', name, onLoopback);
+    save(directory, 'developers/tutorials/nightly-job.md', name, onLoopback);
   }
   await run(directory, 'node', '--test', 'jobs.test.mjs');
   const request = {
@@ -65,7 +65,7 @@ export async function checkJobs(run, project) {
   );
   console.log('projects: jobs work with Express');
 
-  save(directory, 'projects.md', 'app.ts');
+  save(directory, 'developers/how-to/nestjs.md', 'app.ts');
   const options = ['--module', 'commonjs', '--target', 'ES2021', '--strict', '--skipLibCheck'];
   const decorators = ['--experimentalDecorators', '--emitDecoratorMetadata'];
   await run(project, 'npx', 'tsc', ...options, ...decorators, 'manual/app.ts');

@@ -1,11 +1,11 @@
-/** The step in which `kubeadm` gets the configuration of docs/kubernetes.md. */
+/** The step in which `kubeadm` gets the configuration of the manual. */
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Lab } from './lab.ts';
 import type { Programs } from './programs.ts';
 
-const PAGE = new URL('../../../docs/kubernetes.md', import.meta.url);
+const PAGE = new URL('../../../docs/operators/how-to/back-kubernetes.md', import.meta.url);
 /** Maps the page's files to the certificates of the test. */
 const FILES = {
   'etcd/ca.crt': 'etcd-ca.pem',

@@ -139,7 +139,7 @@ export async function move(lab: Lab): Promise<string> {
   return `${keys.length} keys are as in etcd ${version}; it goes on at ${resourceVersion}`;
 }
 
-/** Follows "Go back" in docs/kubernetes.md. */
+/** Follows "Go back" in docs/operators/how-to/back-kubernetes.md. */
 export async function back(lab: Lab): Promise<string> {
   const { plane, programs, etcds } = lab;
   const { api } = plane;

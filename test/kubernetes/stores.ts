@@ -96,7 +96,7 @@ export class Etcd implements Store {
       `--listen-client-urls=http://${etcd.address}`,
       `--advertise-client-urls=http://${etcd.address}`,
       `--listen-peer-urls=${etcd.#peerUrl}`,
-      // The limits that docs/kubernetes.md gives for the destination of a mirror.
+      // The limits that the manual gives for the destination of a mirror.
       '--max-txn-ops=100000',
       '--max-request-bytes=10485760',
     ]);

@@ -100,7 +100,7 @@ export class Scenario {
     do discover = await freeRange();
     while (takenRanges.has(discover));
     takenRanges.add(discover);
-    const page = 'docs/replicas.md';
+    const page = 'docs/developers/tutorials/replicas.md';
     this.write(
       'jobs.mjs',
       listing(page, '// jobs.mjs', { 'local:7521-7529': discover }) + declarations,

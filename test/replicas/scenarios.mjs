@@ -57,7 +57,7 @@ async function deleteWhileStarting(scenario, isLong) {
   const startPod = async (probe) => {
     const name = `pod-${count++}`;
     const port = await freePort();
-    const program = listing('docs/deployment.md', "setting('DISCOVER')", {
+    const program = listing('docs/operators/how-to/deploy-replicas.md', "setting('DISCOVER')", {
       '/data/holdfast': join(scenario.directory, name),
       '0.0.0.0:7401': `127.0.0.1:${port}`,
       8080: "0, '127.0.0.1'",

@@ -1,6 +1,6 @@
 # Backs up the whole registry each night, and keeps the backups for two weeks. Copy them to other storage as well.
 # If authentication is enabled (`holdfast auth enable`), the job logs in with the token in the secret `holdfast-backup`:
-# see docs/deployment.md.
+# see docs/operators/how-to/backup.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -25,7 +25,7 @@ async function nodeWarning({ target }: ClientContext): Promise<string | undefine
 }
 
 function warn(text: string): void {
-  process.stderr.write(`warning: ${text}; see docs/security.md\n`);
+  process.stderr.write(`warning: ${text}; see docs/operators/how-to/tls.md\n`);
 }
 
 /**

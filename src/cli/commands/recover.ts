@@ -177,7 +177,7 @@ function existing(data: string): string {
   if (storeKindsIn(data).length > 0) return resolve(data);
   const remedy = 'the store of an embedded node is read by `backupStore` in its program';
   const text = `'${data}' is no data directory of \`holdfast serve\`: ${remedy}`;
-  throw new HoldfastError('data-directory', `${text}; see docs/runbooks.md`);
+  throw new HoldfastError('data-directory', `${text}; see docs/operators/runbooks/lost-nodes.md`);
 }
 
 async function rescue(flags: RecoverFlags, data: string, suffix = ''): Promise<Survivor> {

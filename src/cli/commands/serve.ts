@@ -37,8 +37,8 @@ stops it immediately.
 
 With --discover and --create, instead of --id and --peers, the process is one of many identical
 replicas, which decide automatically which of them vote and which hold the data: see
-docs/replicas.md. On SIGTERM a replica waits up to --hand-over for other replicas to copy its data.
-A second signal stops it immediately.
+docs/operators/how-to/deploy-replicas.md. On SIGTERM a replica waits up to --hand-over for other
+replicas to copy its data. A second signal stops it immediately.
 
 The --machines file has \`export const machines = { orders }\`, where each value comes from
 defineStateMachine. If it exports a function \`start\`, that is called with the running node, so

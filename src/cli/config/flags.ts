@@ -150,7 +150,7 @@ const TABLE = {
   'skip-entry': {
     rule: 'text',
     flag: '--skip-entry <tokens>',
-    help: 'last resort: skip a log entry that stops every node; see docs/runbooks.md',
+    help: 'last resort: skip a log entry; see docs/operators/runbooks/failing-entry.md',
   },
   'tls-ca': {
     rule: 'text',

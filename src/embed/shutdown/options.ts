@@ -6,7 +6,7 @@ import { parseDuration, type Duration } from '../../client/index.ts';
 import { STOP_SIGNALS } from '../../system/index.ts';
 import { checkDrain, type Drain } from './drains.ts';
 
-/** How a signal ends the process. docs/shutdown.md describes the steps and the exit codes. */
+/** How a signal ends the process. docs/developers/how-to/shutdown.md has the steps. */
 export interface ShutdownOptions {
   /**
    * Finishes the work of your service, while the node and its locks still work. It is not called

@@ -56,6 +56,6 @@ export function applyFailure(
     `the state machine could not apply log index ${index}: ${why}. ` +
     'Nothing is lost: start the node again, and it applies the entry from its log. ' +
     'If it stops there again, give it more memory, or code in which this is fixed. ' +
-    `If every node stops there, ${skip}: see docs/runbooks.md#an-entry-stops-every-node`;
+    `If every node stops there, ${skip}: see docs/operators/runbooks/failing-entry.md`;
   return new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
 }

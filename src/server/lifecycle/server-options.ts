@@ -116,8 +116,8 @@ export interface ServerOptions {
   readonly holdLevel?: boolean;
   /**
    * The last resort when a log entry stops every node: the tokens of the commands or timers to
-   * skip, as printed in the node's error. Every node needs the same tokens. Follow "An entry stops
-   * every node" in docs/runbooks.md.
+   * skip, as printed in the node's error. Every node needs the same tokens. Follow
+   * docs/operators/runbooks/failing-entry.md.
    */
   readonly skipEntries?: readonly string[];
   /**

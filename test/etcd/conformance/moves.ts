@@ -1,4 +1,4 @@
-/** Moves data between a real etcd and a node, by the steps and with the limits of docs/etcd.md. */
+/** Moves data between a real etcd and a node, by the steps and with the limits of the manual. */
 import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,8 +39,9 @@ const under = (prefix: string): Record<'key' | 'range_end', Uint8Array> => ({
 
 /** The number that the manual gives for a limit. */
 function documented(name: string): number {
-  const found = new RegExp(`${name}[ =](\\d+)`).exec(readFileSync('docs/etcd.md', 'utf8'));
-  if (found === null) throw new Error(`docs/etcd.md gives no ${name}`);
+  const page = 'docs/operators/how-to/migrate-from-etcd.md';
+  const found = new RegExp(`${name}[ =](\\d+)`).exec(readFileSync(page, 'utf8'));
+  if (found === null) throw new Error(`${page} gives no ${name}`);
   return Number(found[1]);
 }
 

@@ -1,4 +1,4 @@
-/** The table of credentials in docs/security.md: each cell, at each entry point that accepts it. */
+/** The table in docs/reference/credentials.md: each cell, at each entry point that accepts it. */
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { describe, test } from 'node:test';

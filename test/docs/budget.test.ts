@@ -1,0 +1,61 @@
+/** The manual stays short enough to read, and every page is one click from the contents. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { linkedFiles } from './links.ts';
+import { manualPages } from './pages.ts';
+
+const MAX_WORDS = 42_000;
+const MAX_README_WORDS = 750;
+
+/** The reference pages that are generated from the code, or compared with it by tests. */
+const FROM_CODE = /^docs\/reference\/(api|cli|configuration|errors|metrics)\b/;
+/** The pages that only lead from a path that released versions cite to the present ones. */
+const POINTERS = ['deployment', 'replicas', 'runbooks', 'security', 'upgrades'].map(
+  (name) => `docs/${name}.md`,
+);
+const OUTSIDE = /^docs\/(fault-testing\/|internals\/|releases\/|releasing\.md)/;
+
+const userPages = manualPages().filter((page) => !OUTSIDE.test(page) && !POINTERS.includes(page));
+const written = userPages.filter((page) => !FROM_CODE.test(page));
+
+/** Counts what a reader sees, code included, but neither hidden comments nor mere punctuation. */
+function countWords(pages: readonly string[], lineFilter = /^/): number {
+  return pages
+    .flatMap((page) =>
+      readFileSync(page, 'utf8')
+        .replaceAll(/<!--[^]*?-->/g, '')
+        .split('\n'),
+    )
+    .filter((line) => lineFilter.test(line))
+    .flatMap((line) => line.split(/\s+/))
+    .filter((word) => /\w/.test(word) && !word.startsWith('```')).length;
+}
+
+const shareInTables = (pages: readonly string[]): number =>
+  countWords(pages, /^\s*\|/) / countWords(pages);
+
+test('the manual and the README stay within their budgets of words', () => {
+  const [all, readme] = [countWords(written), countWords(['README.md'])];
+  assert.ok(all <= MAX_WORDS, `the manual has ${all} words`);
+  assert.ok(readme <= MAX_README_WORDS, `the README has ${readme} words`);
+});
+
+test('tables hold at most a tenth of tutorials and how-to pages, and a fifth of all', () => {
+  const guides = written.filter((page) => /\/(tutorials|how-to)\//.test(page));
+  assert.ok(shareInTables(guides) <= 0.1, `tutorials and how-to: ${shareInTables(guides)}`);
+  assert.ok(shareInTables(written) <= 0.2, `all pages: ${shareInTables(written)}`);
+});
+
+test('the contents link to every page for users', () => {
+  const linked = linkedFiles('docs/README.md');
+  const pages = userPages.filter((page) => !/(^|\/)README\.md$|^docs\/reference\/api\//.test(page));
+  assert.deepEqual(
+    pages.filter((page) => !linked.includes(page)),
+    [],
+  );
+});
+
+test('the pages at former paths are only pointers', () => {
+  for (const page of POINTERS) assert.ok(countWords([page]) < 200, page);
+});
