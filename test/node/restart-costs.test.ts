@@ -29,7 +29,7 @@ async function clusterOf(names: readonly string[], settings: Partial<NodeSetting
   await waitFor(cluster, Promise.all(saving));
   const savedIndex = cluster.status(leader.id).snapshotIndex;
   const hasSaved = (id: string): boolean => cluster.status(id).snapshotIndex > savedIndex;
-  return { cluster, leader, write, hasSaved };
+  return { cluster, leader, state, write, hasSaved };
 }
 
 /** Resolves to the simulated time that the promise takes. */
@@ -47,11 +47,20 @@ function stallSnapshots(cluster: Cluster, { id }: Instance): void {
 }
 
 test('[NODE-87] a large state is saved once its log takes long to replay', async () => {
-  const { write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 });
+  const { state, write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 });
+  state.bytes = 9 * MIB;
   await write(20);
   assert.ok(!hasSaved('a'), 'a replay of 0.4 s');
   await write(32);
   assert.ok(hasSaved('a'), 'a replay of more than 1 s');
+});
+
+test('[NODE-87] a state is saved for a restart only after twelve times its cost', async () => {
+  const { write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 });
+  await write(60);
+  assert.ok(!hasSaved('a'), 'a replay of 1.2 s, and a snapshot of 150 ms');
+  await write(32);
+  assert.ok(hasSaved('a'), 'a replay of more than 1.8 s');
 });
 
 test('[NODE-87] [NODE-88] no snapshot is taken that is as slow to restore as the log', async () => {
