@@ -85,7 +85,7 @@ export class ByteWriter {
     let rest = value;
     while (rest >= 0x80) {
       if (rest === Infinity) throw new RangeError('a varint is finite');
-      this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
+      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
       rest = rest < TWO_POW_32 ? rest >>> 7 : Math.floor(rest / 0x80);
     }
     this.#bytes[this.#length++] = rest;

@@ -71,6 +71,8 @@ export class Lifecycle {
         return followed.present;
       },
       joinedIn: (command) => stateMachine.joinedIn?.(command),
+      countJoined: (command) =>
+        stateMachine.countJoined?.(command) ?? stateMachine.joinedIn?.(command)?.length ?? 1,
       sentAs: (command) => stateMachine.sentAs?.(command) ?? command,
       post: (completion) => this.#scheduler.post(completion),
       schedule: () => this.#scheduler.schedule(),

@@ -46,9 +46,8 @@ import { checkOrder } from './write-order.ts';
 import { NO_SESSION } from './schema/basics.ts';
 
 /**
- * How many compacted changes are freed before each command while cleanup is far behind
- * (`hasMuchGarbage`). One command makes fewer changes under the default limits, so cleanup catches
- * up.
+ * How many compacted changes one cleanup frees while it is far behind (`hasMuchGarbage`). One
+ * command makes fewer changes under the default limits, so cleanup catches up.
  */
 const URGENT_CLEANUP_BATCH = 4096;
 
@@ -68,8 +67,11 @@ export function beginCommand(
   const { store, compaction } = state;
   // Time is stored in whole ms, because it is encoded as a varint. It never decreases.
   store.time = Math.max(store.time, Math.floor(time));
+  // The commands of a batch share one cleanup, unless they make many changes.
+  if (index !== store.index || compaction.hasBacklog) {
+    compaction.clean(state.budget.hasMuchGarbage ? URGENT_CLEANUP_BATCH : undefined);
+  }
   store.index = index;
-  compaction.clean(state.budget.hasMuchGarbage ? URGENT_CLEANUP_BATCH : undefined);
   if (state.dueEntry === undefined) return runCommand(state, decoded, index);
   const command = 'code' in decoded ? undefined : decoded.command;
   return after(expireDue(state, command, fireOrSkipTimer), () => runCommand(state, decoded, index));

@@ -11,7 +11,7 @@ import { RegistryView } from './registry-view.ts';
 import { ResultPool } from './result-pool.ts';
 import { NO_SESSION } from './schema/basics.ts';
 import { INITIAL_LIMITS } from './schema/cluster-limits.ts';
-import { commandsInBatch } from './schema/codec/command.ts';
+import { commandsInBatch, countCommands } from './schema/codec/command.ts';
 import { atLevel } from './schema/codec/error-fields.ts';
 import { withoutLogin } from './schema/codec/login.ts';
 import { writeQueryResponse } from './schema/codec/query-response.ts';
@@ -42,6 +42,7 @@ export class RegistryStateMachine {
   readonly leaderSide: RegistryLeaderSide;
   /** See `StateMachine.joinedIn`. */
   readonly joinedIn: typeof commandsInBatch = commandsInBatch;
+  readonly countJoined: typeof countCommands = countCommands;
   readonly sentAs: typeof withoutLogin = withoutLogin;
   /**
    * The limits in this node's options, as release 0.1.0 reports them. That release rejects nodes

@@ -9,6 +9,7 @@ import {
   encodeCommand,
   encodeBatch,
   commandsInBatch,
+  countCommands,
   levelForCommand,
   splitResults,
   useOfCommand,
@@ -57,6 +58,8 @@ test('[SM-125] a login stands before the bytes of the command, which stay as the
   const batch = encodeBatch([command, command]);
   assert.deepEqual(commandsInBatch(withLogin(300, batch)), commandsInBatch(batch));
   assert.equal(commandsInBatch(withLogin(300, command)), undefined);
+  assert.equal(countCommands(withLogin(300, batch)), 2);
+  assert.equal(countCommands(withLogin(300, command)), 1);
 });
 
 test('[SM-125] clients cannot write a login', () => {

@@ -110,7 +110,7 @@ export class Proposals {
     this.#count += waiters.length;
     let batched = 0;
     for (const { command, deadline } of waiters) {
-      batched += (this.#runtime.joinedIn?.(command)?.length ?? 1) - 1;
+      batched += (this.#runtime.countJoined?.(command) ?? 1) - 1;
       this.#bytes += command.length;
       if (deadline < this.#earliestDeadline) this.#earliestDeadline = deadline;
     }

@@ -20,6 +20,7 @@ export interface Runtime {
   readonly stalls?: LoopStalls;
   /** Returns the commands inside a client's batch: see `StateMachine.joinedIn`. */
   readonly joinedIn?: StateMachine['joinedIn'];
+  readonly countJoined?: StateMachine['countJoined'];
   readonly sentAs?: StateMachine['sentAs'];
   /**
    * Passes the completion of an asynchronous step to the main loop, which runs it in an iteration.

@@ -173,6 +173,8 @@ export interface MachineServerHooks {
    * command is no batch. Metrics and diagnostics use it to report each command separately.
    */
   joinedIn?(command: Uint8Array): readonly Uint8Array[] | undefined;
+  /** Returns the length of `joinedIn(command)` without making the list; 1 if it is no batch. */
+  countJoined?(command: Uint8Array): number;
   /**
    * Returns a command as its client sent it, without the prefix that a server added. Diagnostics
    * use it to show the same bytes on the client and on every node.

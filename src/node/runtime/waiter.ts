@@ -39,12 +39,12 @@ export function settleWaiter(waiter: Waiter, result: CallResult): void {
 
 /** Settles the waiter, and records how long the caller has waited. */
 export function settleMeasured(
-  { clock, instruments, joinedIn }: Pick<Runtime, 'clock' | 'instruments' | 'joinedIn'>,
+  { clock, instruments, countJoined }: Pick<Runtime, 'clock' | 'instruments' | 'countJoined'>,
   waiter: Waiter,
   result: CallResult,
 ): void {
   const { arrivedAt, command } = waiter;
-  if (arrivedAt !== 0) clock.measure(instruments.writes, arrivedAt, joinedIn?.(command)?.length);
+  if (arrivedAt !== 0) clock.measure(instruments.writes, arrivedAt, countJoined?.(command));
   settleWaiter(waiter, result);
 }
 

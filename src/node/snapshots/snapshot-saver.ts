@@ -165,8 +165,8 @@ export class SnapshotSaver {
     this.#bytes = bytes;
     this.#costs.applied(entry);
     this.#saveDrop();
-    const batched = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
-    if (this.#schedule.passed(entry, bytes, batched?.length)) this.#overdueCount += 1;
+    const commands = entry.type === 'command' ? this.#runtime.countJoined?.(entry.data) : 1;
+    if (this.#schedule.passed(entry, bytes, commands)) this.#overdueCount += 1;
     if (this.#overdueCount === 0 || !isLast || !this.#isAllowedAt(entry)) return;
     if (this.#keepsLog) return;
     if (this.#overdueCount === 1 && isLarge(bytes) && this.#isReplaying()) return;

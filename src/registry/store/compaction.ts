@@ -8,13 +8,11 @@ import { isReserved } from '../schema/reserved-keys.ts';
 import type { Revision } from '../schema/basics.ts';
 
 /**
- * Each applied command cleans up this many compacted changes, plus twice the number that it made,
- * so that cleanup keeps up.
+ * Each step cleans up this many compacted changes, plus twice the number that were made since the
+ * last one, so that cleanup keeps up.
  */
 const EVENTS_PER_STEP = 64;
-/**
- * The most changes that one command cleans up beyond `EVENTS_PER_STEP`. Later commands do the rest.
- */
+/** The most changes that one step cleans up beyond `EVENTS_PER_STEP`. Later steps do the rest. */
 const MAX_EXTRA_PER_STEP = 1024;
 /** The most revisions that are compacted in one step. */
 const REVISIONS_PER_STEP = 256;
@@ -105,6 +103,11 @@ export class Compaction {
   /** The approximate memory that all changes so far have taken. It only grows. */
   get changedBytes(): number {
     return this.#changedBytes;
+  }
+
+  /** Whether so many changes were made since the last `clean` that another one is due. */
+  get hasBacklog(): boolean {
+    return this.#backlog > EVENTS_PER_STEP;
   }
 
   /**

@@ -3,13 +3,7 @@
  * connections could take the node's whole capacity.
  */
 import { HoldfastError, limitFields, type ErrorFields } from '../../base/index.ts';
-import {
-  GUEST,
-  commandsInBatch,
-  NODE,
-  type RegistryView,
-  type User,
-} from '../../registry/index.ts';
+import { GUEST, countCommands, NODE, type RegistryView, type User } from '../../registry/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 import { shownBytes } from './log-text.ts';
 import { WriteRate } from './write-rate-limit.ts';
@@ -161,7 +155,7 @@ export class UserLimiter {
     const now = this.#now();
     let rate = this.#rates.get(share.id);
     if (rate === undefined) this.#rates.set(share.id, (rate = new WriteRate(writesPerSecond, now)));
-    const waitMs = rate.at(writesPerSecond, now).take(commandsInBatch(command)?.length ?? 1);
+    const waitMs = rate.at(writesPerSecond, now).take(countCommands(command));
     if (waitMs === 0) return undefined;
     const limitText = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
     const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };

@@ -46,9 +46,13 @@ function writeParts(writer: ByteWriter, parts: readonly Uint8Array[]): void {
   for (const part of parts) writer.bytes(part);
 }
 
+export function countParts(reader: ByteReader): number {
+  return readCount(reader, MIN_PART_BYTES);
+}
+
 export function readParts(reader: ByteReader): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];
-  for (let left = readCount(reader, MIN_PART_BYTES); left > 0; left--) parts.push(reader.bytes());
+  for (let left = countParts(reader); left > 0; left--) parts.push(reader.bytes());
   return parts;
 }
 

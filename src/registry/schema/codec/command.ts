@@ -8,7 +8,7 @@ import {
   supports,
   type ByteReader,
 } from '../../../base/index.ts';
-import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } from '../types.ts';
+import type { CommandHeader, FencingToken, RegistryCommand } from '../types.ts';
 import type { ByteString, SessionId } from '../basics.ts';
 import { readLease, writeLease } from '../lease-id.ts';
 import type { RegistryLimits } from '../cluster-limits.ts';
@@ -34,13 +34,14 @@ import {
   writeSomeLimits,
 } from './limits.ts';
 import { readTerms, writeTerms } from './lock.ts';
-import { batchForm, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
+import { batchForm, countParts, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
 import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
 import { machineMaintenanceForms } from './machine-maintenance.ts';
 import { memoryLimitForm } from './memory-limit.ts';
 import { offsetAfterLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
 import { rightsForms } from './rights.ts';
+import { readSessionRequest, writeSessionRequest } from './session.ts';
 import { tableForms } from './table.ts';
 import { treeForms } from './tree.ts';
 import { bytesOfTxn, levelOfTxn, readTxn, writeTxn } from './txn.ts';
@@ -61,18 +62,6 @@ const LOCK = 2;
 /** Added to a command's type number if `CommandHeader.after` follows it. */
 const ORDERED = 0x80;
 const ORDERED_VERSION = versionOfLevel(levelFor('orderedWrites'));
-
-function writeSessionRequest(writer: ByteWriter, request: SessionRequest): void {
-  const { ttlMs, label, metadata, trapExits } = request;
-  writer.f64(ttlMs).byteString(label).bytes(metadata).boolean(trapExits);
-}
-
-function readSessionRequest(reader: ByteReader): SessionRequest {
-  const ttlMs = reader.f64();
-  const label = reader.byteString();
-  const metadata = reader.bytes();
-  return { ttlMs, label, metadata, trapExits: reader.boolean() };
-}
 
 const forms: CommandForms<RegistryCommand> = {
   put: withFence({
@@ -450,10 +439,19 @@ export function isReservedForLeader({ type }: RegistryCommand): boolean {
 
 /** The commands in a batch; undefined for other commands, and for unreadable bytes. */
 export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | undefined {
+  return readBatch(bytes, readParts);
+}
+
+/** The number of commands in a batch; 1 for other commands. */
+export function countCommands(bytes: Uint8Array): number {
+  return readBatch(bytes, countParts) ?? 1;
+}
+
+function readBatch<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T | undefined {
   const start = offsetAfterLogin(bytes);
   if (!supports(levelOfVersion(bytes[start] ?? 0), 'batches')) return undefined;
   return afterHeader(bytes, start, (reader, version) =>
-    readTag(reader, version) === forms.joined.number ? readParts(reader) : undefined,
+    readTag(reader, version) === forms.joined.number ? read(reader) : undefined,
   );
 }
 

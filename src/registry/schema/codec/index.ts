@@ -7,6 +7,7 @@ export {
   encodeBatch,
   isBatchable,
   commandsInBatch,
+  countCommands,
   levelForCommand,
   rightsChangeIn,
   useOfCommand,

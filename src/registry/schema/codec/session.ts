@@ -2,13 +2,25 @@ import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../
 import type { SessionId } from '../basics.ts';
 import type { PastSession } from '../past-types.ts';
 import type { SessionEnd } from '../table-types.ts';
-import type { SessionInfo } from '../types.ts';
+import type { SessionInfo, SessionRequest } from '../types.ts';
 import { readCount } from './format.ts';
 
 /** The smallest size of an encoded session. */
 const MIN_SESSION_BYTES = 7;
 /** How a session ended is encoded as the index in this list: add new values at the end. */
 const ENDS: readonly (SessionEnd | 'open')[] = ['open', 'closed', 'expired', 'exit', 'unknown'];
+
+export function writeSessionRequest(writer: ByteWriter, request: SessionRequest): void {
+  const { ttlMs, label, metadata, trapExits } = request;
+  writer.f64(ttlMs).byteString(label).bytes(metadata).boolean(trapExits);
+}
+
+export function readSessionRequest(reader: ByteReader): SessionRequest {
+  const ttlMs = reader.f64();
+  const label = reader.byteString();
+  const metadata = reader.bytes();
+  return { ttlMs, label, metadata, trapExits: reader.boolean() };
+}
 
 export function writeSession(writer: ByteWriter, session: SessionInfo): void {
   writer.varint(session.id).varint(session.ttlMs).byteString(session.label);
