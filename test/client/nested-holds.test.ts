@@ -184,6 +184,44 @@ test('[LOCK-172] unlock with a token leaves the lock to a function until it retu
   assert.equal(await time.until(holderOf(registry)), undefined);
 });
 
+test('[LOCK-172] a function that was aborted ends the fence of no later hold', async () => {
+  const { time, cluster, registry, another } = harness();
+  cluster.raise();
+  const { id: session } = await time.until(registry.openSession());
+  const first = await time.until(running(registry, NAME, { session }));
+  await time.until(registry.unlock(NAME, { session, token: first.token }));
+  const later = await time.until(registry.lock(NAME, { session }));
+  await time.until(failure(first.end()));
+  await time.until(another().breakLock(NAME, later.token, 'test'));
+  const stale = registry.put(NAME, 'stale', { session });
+  assert.equal((await time.until(failure(stale))).code, 'not-held');
+});
+
+test('[LOCK-172] a function in a session of another client only delays an unlock', async () => {
+  const { time, registry, another } = harness();
+  const { id: session } = await time.until(another().openSession());
+  const { lock } = await time.until(registry.put(NAME, 'v', { session, lock: true }));
+  const inner = await time.until(running(registry, NAME, { session }));
+  await time.until(registry.unlock(NAME, lock!));
+  assert.equal(await time.until(holderOf(registry)), inner.token);
+  await time.until(failure(inner.end()));
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-205] the repeated unlock of a put ends no hold that was in flight', async () => {
+  for (const isGranted of [true, false]) {
+    const { time, registry } = harness();
+    const { lock } = await time.until(registry.put(NAME, 'v', { lock: true }));
+    const taking = registry.lock(NAME);
+    await time.advance(0);
+    await registry.unlock(NAME, lock!);
+    if (isGranted) await time.until(taking);
+    await time.until(registry.unlock(NAME, lock!));
+    assert.equal((await time.until(taking)).signal.aborted, false);
+    assert.equal(await time.until(holderOf(registry)), lock!.token);
+  }
+});
+
 test('[LOCK-175] a put with lock keeps the lock if the last hold ends meanwhile', async () => {
   for (const isPutFirst of [true, false]) {
     const { time, registry } = harness();

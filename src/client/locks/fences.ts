@@ -28,6 +28,7 @@ const MAX_LOST = 65_536;
 /** The least number of new fences between two sweeps. */
 const SWEEP_STEP = 64;
 const NONE: readonly Fence[] = [];
+const NO_HANDLES: readonly object[] = [];
 
 /** One grant of a lock, as long as a caller of this client acts as its holder. */
 export class Fence implements QueueEntryRef {
@@ -37,7 +38,7 @@ export class Fence implements QueueEntryRef {
   /** Whether the cluster checked fences when it granted the lock. */
   readonly isChecked: boolean;
   /** The holds with a handle that their callers have not ended. */
-  handles = 0;
+  handles: readonly object[] = NO_HANDLES;
   /** The running functions of `withLock`. Only their return ends their part in the fence. */
   functions = 0;
   hasPut = false;
@@ -61,6 +62,10 @@ export class Fence implements QueueEntryRef {
     this.#opened = acting instanceof ClientSession ? acting : undefined;
   }
 
+  addHandle(handle: object): void {
+    this.handles = [...this.handles, handle];
+  }
+
   addPut(): void {
     this.hasPut = true;
     this.wasPut = true;
@@ -76,7 +81,7 @@ export class Fence implements QueueEntryRef {
    * or another caller, while the former holder goes on with what it read before.
    */
   get isBinding(): boolean {
-    return this.functions > 0 || (this.ownsSession && this.handles > 0);
+    return this.functions > 0 || (this.ownsSession && this.handles.length > 0);
   }
 
   get hasSessionEnded(): boolean {
@@ -134,9 +139,14 @@ export class Fences {
     return fence;
   }
 
-  /** Ends a hold with a handle, or the run of a function. */
-  leave(fence: Fence, kind: 'handles' | 'functions'): void {
-    if (fence[kind] > 0) fence[kind]--;
+  /** Ends a hold with a handle, unless it has ended before. */
+  leave(fence: Fence, handle: object): void {
+    fence.handles = fence.handles.filter((one) => one !== handle);
+    this.#removeIfUnused(fence);
+  }
+
+  functionEnded(fence: Fence): void {
+    fence.functions--;
     this.#removeIfUnused(fence);
   }
 
@@ -155,7 +165,7 @@ export class Fences {
     if (fence === undefined) return undefined;
     fence.hasPut = false;
     fence.wasPut ||= isOfPut;
-    if (!fence.wasPut && !fence.ownsSession) fence.handles = 0;
+    if (!fence.wasPut && !fence.ownsSession) fence.handles = NO_HANDLES;
     this.#removeIfUnused(fence);
     return fence;
   }
@@ -172,7 +182,7 @@ export class Fences {
     if (fence === undefined) return command;
     // A put with `lock` is the way in which the caller of an earlier one locks the key again. A put
     // has no signal, so a rejection must have reported the loss first.
-    const mayLockAgain = fence.wasReported && fence.handles + fence.functions === 0;
+    const mayLockAgain = fence.wasReported && fence.handles.length + fence.functions === 0;
     const locks = command.type === 'put' && command.lock;
     fence.wasPut ||= locks;
     if (locks && (mayLockAgain || fence.token === ANY_TOKEN)) return command;
@@ -279,13 +289,13 @@ export class Fences {
   }
 
   #endHolds(fence: Fence): void {
-    fence.handles = 0;
+    fence.handles = NO_HANDLES;
     fence.hasPut = false;
     this.#removeIfUnused(fence);
   }
 
   #removeIfUnused(fence: Fence): void {
-    if (fence.handles > 0 || fence.functions > 0 || fence.hasPut) return;
+    if (fence.handles.length > 0 || fence.functions > 0 || fence.hasPut) return;
     const fences = this.#byName.get(fence.name) ?? NONE;
     if (!fences.includes(fence)) return;
     this.#count--;

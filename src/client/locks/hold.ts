@@ -72,7 +72,8 @@ export class Hold implements Lock {
     this.#acting = acting;
     this.claim = claim;
     this.fence = host.fences.granted(entry, acting);
-    this.fence.handles++;
+    this.fence.addHandle(this);
+    this.fence.wasPut ||= claim.wasPut;
     claim.onForcedRelease = (error) => {
       this.fence.removal = error;
       this.#watch().lose(error);
@@ -124,14 +125,15 @@ export class Hold implements Lock {
 
   /** Records that the caller no longer acts as the holder. */
   endFence(): void {
-    if (this.#isFenced) this.#host.fences.leave(this.fence, 'handles');
+    if (this.#isFenced) this.#host.fences.leave(this.fence, this);
     this.#isFenced = false;
   }
 
   /** Keeps the lock's key fenced, also after `unlock`, until the returned function is called. */
   keepFenced(): () => void {
-    this.fence.handles++;
-    return () => this.#host.fences.leave(this.fence, 'handles');
+    const end = (): void => this.#host.fences.leave(this.fence, end);
+    this.fence.addHandle(end);
+    return end;
   }
 
   /** Starts watching the lock for loss after a while. Short holds need no watch. */
@@ -277,7 +279,7 @@ export class Hold implements Lock {
     } catch (error) {
       failure = error;
     }
-    this.#host.fences.leave(this.fence, 'functions');
+    this.#host.fences.functionEnded(this.fence);
     // If the body blocked the event loop, the session's deadline may have passed unnoticed.
     this.#checkDeadline();
     this.endWatch();

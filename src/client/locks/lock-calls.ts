@@ -242,12 +242,13 @@ export class LockCalls {
   async #followPut(name: ByteString, attempt: Prepared, claim: Claim): Promise<void> {
     const acting = attempt.session;
     const fence = this.fences.granted({ name, session: acting.session, token: ANY_TOKEN }, acting);
-    fence.handles++;
+    fence.addHandle(claim);
     const result = await this.locks.resultInDoubt(attempt, 'cancelled');
     const lock = result?.type === 'key' ? result.view.lock : undefined;
     // The put's hold is over after an `unlock`, or if its session has locked again after a loss.
-    const isHold = lock !== undefined && fence.handles > 0 && lock.token >= fence.latestToken;
-    if (result !== undefined || !fence.hasSessionEnded) this.fences.leave(fence, 'handles');
+    const isHold =
+      lock !== undefined && fence.handles.includes(claim) && lock.token >= fence.latestToken;
+    if (result !== undefined || !fence.hasSessionEnded) this.fences.leave(fence, claim);
     if (!isHold) claim.leave();
     else this.#heldByPut({ name, ...lock }, acting, claim);
   }
@@ -304,7 +305,7 @@ export class LockCalls {
   ): Promise<void> {
     const { claims } = this.locks;
     const counted = this.#putHolds.find(entry)?.claim;
-    const isOfPut = claims.endPendingPuts(entry) || counted !== undefined;
+    const isOfPut = claims.endPuts(entry) || counted !== undefined;
     const fence = this.fences.unlocked(entry, isOfPut);
     this.#putHolds.remove(entry);
     if (fence !== undefined && fence.functions > 0 && isOver(fence.loss)) {

@@ -46,6 +46,11 @@ export class Claim {
     return this.#found !== undefined && this.#found === this.token;
   }
 
+  /** Whether a put has shared this caller's grant, and ended before that grant arrived. */
+  get wasPut(): boolean {
+    return this.#entry.putToken === this.token;
+  }
+
   /** Whether another client had the entry before this caller's request. */
   get hasFound(): boolean {
     return this.#found !== undefined;
@@ -112,7 +117,11 @@ export class Claim {
   /** Notifies this caller that `forceRelease` releases the entry with this token. */
   forced(token: FencingToken, reason: () => HoldfastError): void {
     if (!this.isHeld) (this.#released ??= new Map()).set(token, reason);
-    else if (this.token === token) this.onForcedRelease?.(reason());
+    else if (this.token === token) {
+      // The release that a function delays is due at its end, whoever took the entry.
+      if (this.kind === 'function') this.#found = undefined;
+      this.onForcedRelease?.(reason());
+    }
   }
 
   /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
@@ -186,6 +195,8 @@ class ClaimedEntry {
   claims: Claim[] = [];
   leaving: Promise<void> | undefined = undefined;
   delay: { readonly token: FencingToken; readonly ms: number } | undefined = undefined;
+  /** The largest token with which `unlock` has ended the hold of a put. */
+  putToken = 0;
   /** Removals of the lock queue entry that are deferred because other callers still used it. */
   deferred: readonly Removal[] = NONE;
   readonly #entries: Entries;
@@ -278,12 +289,15 @@ export class LockClaims {
     this.#entryOf(name, session).closeWhile(release);
   }
 
-  /** Ends the holds that pending puts get with this token. Returns whether there are any. */
-  endPendingPuts({ name, session, token }: QueueEntryRef): boolean {
-    const claims = this.#entries.get(name)?.get(session)?.claims ?? [];
-    const pending = claims.filter(({ kind, isHeld }) => kind === 'put' && !isHeld);
-    for (const claim of pending) claim.unlockedToken = token;
-    return pending.length > 0;
+  /** Ends the holds that pending puts get with this token. Returns whether it is a put's token. */
+  endPuts({ name, session, token }: QueueEntryRef): boolean {
+    const entry = this.#entries.get(name)?.get(session);
+    for (const claim of entry?.claims ?? []) {
+      if (claim.kind !== 'put' || (claim.isHeld && claim.token !== token)) continue;
+      if (!claim.isHeld) claim.unlockedToken = token;
+      entry!.putToken = Math.max(entry!.putToken, token);
+    }
+    return entry?.putToken === token;
   }
 
   /** Returns a claim for the `unlock` of a put that has none with this token. */
