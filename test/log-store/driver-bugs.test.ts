@@ -58,7 +58,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'keys are text': {
     edits: [['ORDER BY first', 'ORDER BY CAST(first AS TEXT)']],
-    foundBy: /33 bits/,
+    foundBy: /53 bits/,
     says: /^`scanBlocks` gave 10 before 8$/,
   },
   'keys come back as strings': {
@@ -68,12 +68,17 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'keys have 32 bits': {
     edits: [[SCAN, 'visit(first | 0, bytes)']],
-    foundBy: /33 bits/,
+    foundBy: /53 bits/,
     says: /^`scanBlocks` gave 2147483647 before -2147483648$/,
+  },
+  'keys have 48 bits': {
+    edits: [[SCAN, 'visit(first % 2 ** 48, bytes)']],
+    foundBy: /53 bits/,
+    says: /^`scanBlocks` gave 281474976710655 before 0$/,
   },
   '< for <=': {
     edits: [['first <= ?', 'first < ?']],
-    foundBy: /33 bits/,
+    foundBy: /53 bits/,
     says: /^`scanBlocks` gave .* block 12, which `commit` should have removed with the range 11 th/,
   },
   'a scan has a limit': {

@@ -58,11 +58,14 @@ async function readsAgainAfterClose(rig: Rig): Promise<void> {
   }
 }
 
+/** The log of replicas, or of a restored cluster, begins at an index that is made from the date. */
+const WIDE_EDGES = [10 ** 12, 2 ** 48, 10 ** 15, 2 ** 52];
+
 /** Writes single entries around the indexes at which keys get another digit or byte. */
 async function ordersLargeIndexes(rig: Rig): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);
-  for (const edge of [10, 100, 2 ** 8, 2 ** 16, 10 ** 6, 2 ** 31, 2 ** 32]) {
+  for (const edge of [10, 100, 2 ** 8, 2 ** 16, 10 ** 6, 2 ** 31, 2 ** 32, ...WIDE_EDGES]) {
     await store.write({ truncateFrom: store.firstIndex() });
     await store.saveSnapshot(snapshotMeta(edge - 3), chunksOf());
     const log = entries(edge - 2, edge + 2);
@@ -141,7 +144,7 @@ export function defineReuse(define: Define): void {
     '[LOG-36] the same object finds what was written while it was closed',
     readsAgainAfterClose,
   );
-  define('[LOG-9] entries keep their order at indexes of up to 33 bits', ordersLargeIndexes);
+  define('[LOG-9] entries keep their order at indexes of up to 53 bits', ordersLargeIndexes);
   define('[LOG-37] replaced snapshots are deleted, and no others', deletesOldSnapshots);
   define('[LOG-37] an unfinished snapshot is deleted by the next open', deletesUnfinishedSnapshots);
 }
