@@ -1,5 +1,6 @@
 import type { Operation } from './operation.ts';
 import { timeText } from './unit.ts';
+import { jsonText } from './json.ts';
 
 /** The names of read calls, whose empty output is shown as "nothing" rather than "ok". */
 const READS: ReadonlySet<string> = new Set(['get', 'read', 'leader', 'ephemeral']);
@@ -63,6 +64,6 @@ function outcomeOf({ f, type, output, error }: Operation): string {
 
 /** The value as JSON, truncated if it is long. */
 export function short(value: unknown): string {
-  const text = JSON.stringify(value) ?? 'nothing';
+  const text = jsonText(value) ?? 'nothing';
   return text.length <= MAX_CHARACTERS ? text : `${text.slice(0, MAX_CHARACTERS)} ...`;
 }

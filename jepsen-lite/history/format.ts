@@ -1,6 +1,7 @@
 /** One line of a history file, strictly checked, since any program may have written it. */
 import { isLargeInteger, largeText, parseExactly } from './large-numbers.ts';
 import type { Operation } from './operation.ts';
+import { jsonText } from './json.ts';
 
 /** An error in a history, with its line, counted from 1. */
 export class HistoryError extends Error {
@@ -98,5 +99,5 @@ export function operationOf(json: unknown, line: number, rule?: LineRule): Opera
 
 /** Formats an operation as a line, without the line break. */
 export function formatLine(operation: Operation): string {
-  return JSON.stringify(operation);
+  return jsonText(operation);
 }

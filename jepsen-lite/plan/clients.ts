@@ -11,6 +11,7 @@ import type { Holders } from './holders.ts';
 import { outputOf } from './outputs.ts';
 import type { Plan, PlanClient, PlanNode } from './plan.ts';
 import type { Programs } from './programs.ts';
+import { readPause } from '../workloads/pause-length.ts';
 
 /** The longest pause between two calls of a client. */
 const PACE_MS = 20;
@@ -103,7 +104,7 @@ export class Clients {
       client,
       call: (f, what = {}) => caller.call({ f, ...what }),
       random: randomFor(this.#parts.seed, `workload of client ${client}`),
-      pause: async (ms) => await sleep(ms),
+      pause: async (length) => await sleep(readPause(length)),
       stopped: () => this.#isStopped || this.#parts.isOver(),
     };
   }

@@ -5,6 +5,7 @@
  */
 import type { Operation, OperationType } from '../history/operation.ts';
 import type { Message, RunRecord } from '../simulation/run-record.ts';
+import { jsonText } from '../history/json.ts';
 
 /**
  * The order that was found for one part of the history; the numbers are positions in the history.
@@ -90,7 +91,7 @@ class Values {
 
   positionOf(value: unknown): number {
     if (value === undefined) return ABSENT;
-    const text = JSON.stringify(value);
+    const text = jsonText(value);
     let position = this.#positions.get(text);
     if (position === undefined) {
       position = this.list.push(value) - 1;

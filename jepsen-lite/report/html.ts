@@ -1,4 +1,5 @@
 /** Text that is safe inside HTML. */
+import { jsonText } from '../history/json.ts';
 
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -33,7 +34,7 @@ export const NOTHING: Html = { markup: '' };
 
 /** JSON for a script element. It contains nothing that could end the element or open a comment. */
 export function scriptJson(value: unknown): Html {
-  const text = JSON.stringify(value).replace(
+  const text = jsonText(value).replace(
     /[<>&\u2028\u2029]/g,
     (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );

@@ -11,6 +11,7 @@ import type { Operator } from './operator.ts';
 import { UNFINISHED_REMEDY, type OwnPauses } from './own-pauses.ts';
 import { RandomSource, randomFor } from './random.ts';
 import { levelDifference } from './release-operator.ts';
+import { LONGEST_PAUSE_MS } from './holder-pauses.ts';
 
 /** A healed quorum must accept a write and serve a read within this many election timeouts. */
 const PROGRESS_TIMEOUTS = 120;
@@ -169,6 +170,7 @@ export class Healing {
       this.#operator.helpRevertedNodes();
       difference = await this.#difference(clientsDone);
       if (difference === UNFINISHED && ownPauses !== undefined) {
+        ownPauses.add(this.#cluster.holds.blockedUntilMs(healedAtMs, LONGEST_PAUSE_MS), false);
         deadline = Math.max(deadline, Math.min(world.now, ownPauses.endMs(healedAtMs)) + limitMs);
       }
       const idle = serving.find(({ serves }) => !serves());

@@ -97,6 +97,17 @@ export class HoldLog {
     return hold && { lock: hold.lock, ttlMs: hold.session.ttlMs, delayMs: hold.delayMs };
   }
 
+  /**
+   * Until when a waiter may be kept by a holder that has stopped: by the lock-delay of an expired
+   * session, or by a session that expires within `maxTtlMs` after the cluster was healed.
+   */
+  blockedUntilMs(healedAtMs: number, maxTtlMs: number): number {
+    return this.#holds.reduce((latest, { end, toMs = 0, delayMs, session: { ttlMs } }) => {
+      if (end === 'expired') return Math.max(latest, toMs + delayMs);
+      return end === 'held' && ttlMs <= maxTtlMs ? Math.max(latest, healedAtMs + ttlMs) : latest;
+    }, 0);
+  }
+
   /** @param clientOf the name of the client that has written in a session, if one has */
   toRecord(endMs: number, clientOf: (session: number) => string | undefined): LockHold[] {
     return this.#holds.map(({ lock, token, session, fromMs, toMs = endMs, end }) => {

@@ -4,6 +4,7 @@
 import type { RunOverrides } from './configuration.ts';
 import type { RunRecord } from './run-record.ts';
 import { runSimulation, type SimulationResult } from './run.ts';
+import { jsonText } from '../history/json.ts';
 
 /**
  * Repeats the run from its seed, including everything that is drawn from it. If the runs differ,
@@ -32,7 +33,7 @@ function differenceOf(first: RunRecord, second: RunRecord): string | undefined {
     return `trace ${first.traceHash}, then ${second.traceHash}`;
   }
   const position = first.history.findIndex(
-    (operation, i) => JSON.stringify(operation) !== JSON.stringify(second.history[i]),
+    (operation, i) => jsonText(operation) !== jsonText(second.history[i]),
   );
   if (position >= 0) return `operation ${position} of the history differs`;
   const [one, two] = [first.history.length, second.history.length];

@@ -61,6 +61,7 @@ export class World {
   }
 
   at(time: number, run: () => void): void {
+    if (Number.isNaN(time)) throw new RangeError('the time of a simulated event is not a number');
     this.#heap.push({ at: Math.max(time, this.now), order: this.#order++, run });
   }
 

@@ -6,6 +6,7 @@ import { whenActive } from '../workloads/machine-activation.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
 import { counting, OWN_WORKLOAD, stepsOfRun, type TestSteps } from './machine-workload.ts';
 import { hasRegistry } from './options.ts';
+import { readPause } from '../workloads/pause-length.ts';
 
 /**
  * One client of a run. `machine` returns the calls of a state machine, and `registry` is the API
@@ -127,7 +128,7 @@ function clientOf(
       return context.machine({ name, callsOver: (raw) => definition.callsOver(counted(raw)) });
     },
     random: () => context.random(),
-    pause: (ms) => context.pause(ms),
+    pause: (length) => context.pause(readPause(length)),
     stopped: () => context.stopped(),
     invoke: (f, what, call, output) => context.invoke(f, what, call, output),
     note: (f, what) => context.note(f, what),

@@ -2,6 +2,7 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import type { Consistency } from '../../src/node/index.ts';
 import type { WorkloadContext } from '../workloads/workload.ts';
+import { readPause } from '../workloads/pause-length.ts';
 
 /**
  * One client of a run. It calls one node, and switches to another after an error. The run controls
@@ -65,7 +66,7 @@ export function machineClient(
   return {
     client,
     random: () => context.random(),
-    pause: (ms) => context.pause(ms),
+    pause: (length) => context.pause(readPause(length)),
     stopped: () => context.stopped(),
     invoke: (f, what, call, output) => context.invoke(f, what, call, output),
     note: (f, what) => context.note(f, what),

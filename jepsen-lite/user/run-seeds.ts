@@ -111,6 +111,8 @@ export async function runSeeds(
   prepareFolders(choice);
   const tally = new Tally();
   const lostLocks = new LostLocks();
+  const counted = (): Pick<RunsResult, 'lostLocks'> =>
+    lostLocks.count === undefined ? {} : { lostLocks: lostLocks.count };
   let unknown: RunRecord | undefined;
   let last: RunRecord | undefined;
   const notes: string[] = [];
@@ -123,7 +125,7 @@ export async function runSeeds(
     notes.push(...sameLines(options, last));
     if (outcomeOf(last) === 'unknown') unknown ??= last;
     if (last.violation !== undefined) {
-      return await failed(run, choice, caller, { result, tally, notes });
+      return { ...(await failed(run, choice, caller, { result, tally, notes })), ...counted() };
     }
   }
   if (last !== undefined) await reportIfWanted(last, choice);
@@ -135,7 +137,7 @@ export async function runSeeds(
     runs,
     summary: lines.join('\n'),
     ...(lacks.length > 0 && { testedNothing: lacks }),
-    ...(lostLocks.count !== undefined && { lostLocks: lostLocks.count }),
+    ...counted(),
   };
 }
 

@@ -222,6 +222,46 @@ test('[KIT-651] a workload that never returns is a violation with a remedy', asy
   assert.match(failure?.violation.message ?? '', /not finished: a workload must return once stop/);
 });
 
+test('[KIT-651] waiters have time to outlast a lock-delay', async () => {
+  const { failure, summary } = await simulate({
+    ...small,
+    faults: ['clock'],
+    async setup({ registry }) {
+      const session = await registry.openSession({ ttl: '1s', keepAlive: false });
+      await registry.lock('job', { session, lockDelay: '2m' });
+    },
+    workload: ({ registry }) => registry.withLock('job', {}, async () => {}),
+  });
+  assert.equal(failure, undefined, summary);
+});
+
+test('[KIT-651] a pause takes a duration, and rejects what is none', async () => {
+  const { summary } = await simulate({
+    ...small,
+    faults: ['clock'],
+    async workload({ note, pause }) {
+      await pause('50ms' as never);
+      note('went on', {});
+      await pause(Number.NaN);
+    },
+  });
+  assert.match(summary, /pause is NaN: a duration is/);
+});
+
+test('[KIT-653] a failed run counts its lost locks, and reports BigInts', async () => {
+  const report = join(save, 'bigint.html');
+  const { failure, lostLocks } = await simulate({
+    ...small,
+    faults: ['clock'],
+    report,
+    workload: ({ registry, note }) =>
+      registry.withLock('job', {}, async () => note('step', { value: 2n ** 64n })),
+    check: () => 'planted',
+  });
+  assert.deepEqual([failure?.violation.message, lostLocks], ['planted', 0]);
+  assert.match(readFileSync(report, 'utf8'), /18446744073709551616/);
+});
+
 test('[KIT-652] a pause ends although another client renews the session', async () => {
   const { passed, lostLocks, summary } = await simulate({
     ...onlyHolders,
