@@ -97,6 +97,8 @@ const FEATURES = {
   fences: 5,
   /** A grant reports the lock-delay of its queue entry, and no `unlock` ends a running delay. */
   entryDelays: 5,
+  /** Permission to read a lock's key is enough for `compare.held`. */
+  readersCompare: 5,
   /** `persist` counts against the memory limit: its copy of the value, and its cached result. */
   persistGrowth: 5,
   /** A command may name the write that it follows, and is rejected if it arrives out of order. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import {
+  compare,
   connect,
   Holdfast,
   HoldfastError,
@@ -93,6 +94,18 @@ test('[LOCK-89] the permission for the key of an election is enough to observe i
   await leadership.proclaim('second');
   assert.equal((await events.next()).value?.type, 'proclaimed');
   await events.return?.();
+});
+
+test('[LOCK-206] the permission to read the key of a lock is enough to compare it', async () => {
+  const { registry } = node();
+  await registry.access.addRole('onlookers');
+  await registry.access.grant('onlookers', { to: 'read', key: 'seen' });
+  await registry.access.addUser('onlooker', { password: 'o', roles: ['onlookers'] });
+  await using user = await client({ user: 'onlooker', password: 'o' });
+  await using seen = await registry.acquire('seen');
+  await using unseen = await registry.acquire('unseen');
+  assert.equal((await user.registry.txn().if(compare.held(seen)).commit()).succeeded, true);
+  await assert.rejects(user.registry.txn().if(compare.held(unseen)).commit(), { code: 'denied' });
 });
 
 test('[API-530] rights are shown as they were given', async () => {

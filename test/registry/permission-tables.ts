@@ -32,6 +32,7 @@ const created = 0 as Revision;
 export const NOW: AuthorizationState = {
   isOpen: (session) => session === SESSION,
   hasMap: (name) => name === 'm',
+  level: 4,
   isJobs: () => false,
   hasQueueEntry: (place) =>
     place.name === 'job' && place.session === SESSION && place.token === token,

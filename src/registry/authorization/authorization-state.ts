@@ -13,6 +13,7 @@ export interface OpenSessions {
  * Lookups in the state, for requests whose required permissions depend on a lock, lease or login.
  */
 export interface AuthorizationState extends OpenSessions {
+  readonly level: number;
   hasMap(name: ByteString): boolean;
   /** Whether this is the machine of jobs, which checks the permissions on each queue itself. */
   isJobs(machine: ByteString): boolean;
@@ -29,6 +30,10 @@ export class CurrentAuthorizationState implements AuthorizationState {
 
   constructor(state: RegistryState) {
     this.#state = state;
+  }
+
+  get level(): number {
+    return this.#state.level;
   }
 
   isOpen(session: SessionId): boolean {

@@ -1,5 +1,5 @@
 /** The permissions that each client command requires. */
-import { unreachable } from '../../base/index.ts';
+import { supports, unreachable } from '../../base/index.ts';
 import type { CommandOf } from '../execution-context.ts';
 import { sessionIn } from '../schema/lease-id.ts';
 import { isReserved } from '../schema/reserved-keys.ts';
@@ -195,15 +195,17 @@ function permissionsForTxn(
 
 /**
  * A client checks that it still holds a lock by comparing the `createRevision` of its queue entry
- * with its fencing token. Permission to take the lock is enough for that comparison.
+ * with its fencing token. Permission to see the lock is enough for that comparison.
  */
 function permissionsForCompare(compare: TxnCompare, now: AuthorizationState): Requirements {
   const { start, target, operator, operand } = compare;
   const isOfToken = target === 'createRevision' && operator === 'equal' && operand !== 0;
   const queueEntry = isOfToken && !isReserved(start) ? parseQueueKey(start) : undefined;
   if (queueEntry === undefined || compare.end !== `${start}\0`) return readRange(compare, now);
-  const lock = named('keys', 'lock', queueEntry.name);
-  return [{ type: 'either', anyOf: [named('keys', 'read', start), lock] }];
+  const { name } = queueEntry;
+  const anyOf = [named('keys', 'read', start), named('keys', 'lock', name)];
+  if (supports(now.level, 'readersCompare')) anyOf.push(named('keys', 'read', name));
+  return [{ type: 'either', anyOf }];
 }
 
 /**
