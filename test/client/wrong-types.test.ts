@@ -17,6 +17,21 @@ test('[LOCK-197] breakLock rejects a reason that is not a string', async () => {
   await time.until(registry.breakLock('k', token, ''));
 });
 
+test('[LOCK-197] invalid options end no hold and no session', async () => {
+  const { time, registry } = harness();
+  const lock = await time.until(registry.acquire('k'));
+  const leadership = await time.until(registry.election('e').campaign('me'));
+  const session = await time.until(registry.openSession());
+  const bad = { timeout: true } as never;
+  for (const ending of [lock.unlock(bad), leadership.resign(bad), session.close(bad)].map(
+    failure,
+  )) {
+    assert.equal((await time.until(ending)).code, 'invalid-argument');
+  }
+  await time.advance(1_000);
+  for (const { signal } of [lock, leadership, session]) assert.equal(signal.aborted, false);
+});
+
 test('[LOCK-197] a bad size does not affect later allocations', () => {
   for (const count of [NaN, undefined, -8, 0.5, '8']) {
     const before = allocateShortLived(8).fill(1);

@@ -12,7 +12,7 @@ import { sharedController } from '../time/waiting.ts';
 import type { Hold } from './hold.ts';
 import type { LockCalls } from './lock-calls.ts';
 import type { Locks } from './locks.ts';
-import { lockRequest } from './lock-values.ts';
+import { invalidOptions, lockRequest } from './lock-values.ts';
 import { encodeKey, encodeValue } from '../values/records.ts';
 import { op } from '../transactions/operations.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
@@ -184,6 +184,8 @@ class LeadershipHandle implements Leadership {
   }
 
   resign(options: CallOptions = {}): Promise<void> {
+    const invalid = invalidOptions(options);
+    if (invalid !== undefined) return invalid;
     this.#resigned ??= this.#resign(options).catch((error: unknown) => {
       this.#resigned = undefined;
       this.#lock.claim.stopCounting();

@@ -14,6 +14,7 @@ import { textOf } from '../values/records.ts';
 import type { Fence, Fences } from './fences.ts';
 import type { Claim, LockClaims } from './lock-claims.ts';
 import type { LockSession } from './lock-sessions.ts';
+import { invalidOptions } from './lock-values.ts';
 import type { HeldEntry, QueueEntry } from './lock-waiting.ts';
 import { LossSignal } from './loss-signal.ts';
 
@@ -181,6 +182,8 @@ export class Hold implements Lock {
    * Ends the hold, and releases the lock if it was the last. Can be called again after a failure.
    */
   unlock(options?: CallOptions): Promise<void> {
+    const invalid = invalidOptions(options);
+    if (invalid !== undefined) return invalid;
     this.endFence();
     if (this.#released === undefined) {
       this.endWatch();

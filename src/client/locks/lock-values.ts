@@ -1,4 +1,6 @@
 /** Converts lock options and details between the public types and the registry's. */
+import type { CallOptions } from '../api/common.ts';
+import { knownOptions } from '../values/option-names.ts';
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
 import { parseDuration, parseTtl, show, wholeNumber } from '../values/arguments.ts';
@@ -93,4 +95,15 @@ function waitOf(options: LockOptions): number | undefined {
     throw new HoldfastError('invalid-argument', 'a lock takes try or wait, not both');
   }
   return parseDuration(options.wait, 'wait');
+}
+
+/** Returns the rejection for invalid options, with which a call must not end its hold. */
+export function invalidOptions(options: CallOptions | undefined): Promise<never> | undefined {
+  try {
+    knownOptions(undefined, options);
+    if (options?.timeout !== undefined) parseDuration(options.timeout, 'timeout');
+    return undefined;
+  } catch (error) {
+    return Promise.reject(error);
+  }
 }

@@ -233,12 +233,13 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   async #close(options: CallOptions | undefined): Promise<void> {
+    const deadline = this.#calls.deadline(options);
     this.check();
     this.abandon();
     if (this.#clock.isLeftToCluster(this.id)) return;
     const command: RegistryCommand = { type: 'closeSession', session: this.id };
     try {
-      await this.#calls.proposeAs(command, NO_SESSION, this.#calls.deadline(options), true);
+      await this.#calls.proposeAs(command, NO_SESSION, deadline, true);
     } catch (error) {
       if (!isGone(error)) throw error;
     }
