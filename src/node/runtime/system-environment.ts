@@ -1,7 +1,7 @@
 /** The only place where a node uses the real clock, timers and randomness. */
+import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import {
-  bindContext,
   clearTimeout,
   dateNow,
   machineClock,
@@ -16,19 +16,21 @@ const ID_BYTES = 16;
 
 export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environment {
   checkRealTimers();
+  // The loop must not inherit the async context of the request that wakes it. One scope serves all
+  // timers, since each callback runs in a copy of it.
+  const scope = new AsyncResource('Holdfast');
   return {
     now: machineClock.now,
     leaptAt: () => machineClock.jumpedAtMs,
     date: dateNow,
     // A plain timer suffices: the main loop reads the clock often enough to notice a host's sleep.
-    // Timers are bound, since the loop must not inherit the context of the request that wakes it.
-    setTimer: bindContext((delayMs, callback) => {
-      const timer = setTimeout(callback, delayMs);
+    setTimer: (delayMs, callback) => {
+      const timer = scope.runInAsyncScope(() => setTimeout(callback, delayMs));
       return () => clearTimeout(timer);
-    }),
+    },
     // `setImmediate` runs after the event loop's poll phase, so all sockets with data have been
     // read by then.
-    defer: bindContext((callback) => void setImmediate(callback)),
+    defer: (callback) => void scope.runInAsyncScope(() => setImmediate(callback)),
     random: () => Math.random(),
     newId: () => randomBytes(ID_BYTES).toString('hex'),
     get logsDebug(): boolean {
