@@ -10,11 +10,11 @@ import { promisify } from 'node:util';
 
 /** Calls of functions in `src`, messages between nodes, syncs, and bytes written to the stores. */
 const BUDGETS = {
-  'put, alone': { calls: 4420, messages: 4, syncs: 3, bytes: 973 },
+  'put, alone': { calls: 4280, messages: 4, syncs: 3, bytes: 973 },
   'put, under load': { calls: 1050, messages: 0.04, syncs: 0.03, bytes: 865 },
   'get, alone': { calls: 1530, messages: 2.11, syncs: 0, bytes: 0 },
   'get, under load': { calls: 389, messages: 0.02, syncs: 0, bytes: 0 },
-  'lock, alone': { calls: 9100, messages: 8.06, syncs: 6, bytes: 407 },
+  'lock, alone': { calls: 8790, messages: 8.06, syncs: 6, bytes: 407 },
   'lock, under load': { calls: 2190, messages: 0.088, syncs: 0.06, bytes: 173 },
 };
 /** It holds in both directions, so that a gain does not become room for a later loss. */

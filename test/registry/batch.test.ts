@@ -133,3 +133,10 @@ test('[REG-87] below the third level batched commands are rejected, and nothing 
   );
   assert.equal(rig.machine.view.counts.keys, 0);
 });
+
+test('[REG-124] a node rejects a batch that has an acting session', () => {
+  const command = { type: 'joined', commands: [encodeCommand(HEADER, put('a'))] } as const;
+  assert.equal(useOfCommand(encodeCommand(HEADER, command)), 'passed');
+  const header = { ...HEADER, session: 7 as SessionId };
+  assert.equal(useOfCommand(encodeCommand(header, command)), 'refused');
+});

@@ -449,6 +449,8 @@ export function countCommands(bytes: Uint8Array): number {
 
 function readBatch<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T | undefined {
   const start = offsetAfterLogin(bytes);
+  // A batch has no acting session, so most other commands are recognized without decoding.
+  if (bytes[start + 1] !== 0) return undefined;
   if (!supports(levelOfVersion(bytes[start] ?? 0), 'batches')) return undefined;
   return afterHeader(bytes, start, (reader, version) =>
     readTag(reader, version) === forms.joined.number ? read(reader) : undefined,
