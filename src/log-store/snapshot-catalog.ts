@@ -42,7 +42,7 @@ export class SnapshotCatalog {
   readonly #backend: LogBackend;
   #current: StoredSnapshot | undefined;
   #nextId: number;
-  /** The ids of replaced snapshots, which are deleted once they have no readers. */
+  /** The ids of replaced or abandoned snapshots, which are deleted once they have no readers. */
   readonly #superseded = new Set<number>();
   #open = true;
   /** The number of open readers of each snapshot. */
@@ -105,10 +105,9 @@ export class SnapshotCatalog {
 
   /** Deletes replaced snapshots that are no longer read. */
   async dropUnused(): Promise<void> {
-    for (const id of this.#superseded) {
-      if (this.#readers.has(id)) continue;
-      this.#superseded.delete(id);
-      await this.drop(id);
+    // Iterate over a copy, since `drop` adds an id again if it fails.
+    for (const id of Array.from(this.#superseded)) {
+      if (!this.#readers.has(id) && this.#superseded.delete(id)) await this.drop(id);
     }
   }
 
@@ -118,7 +117,8 @@ export class SnapshotCatalog {
     try {
       await this.#step(() => this.#backend.deleteChunks(id));
     } catch {
-      // Remaining chunks take space, but do no harm.
+      // Another program may have the file open, as a virus scanner does. Retry with the next one.
+      this.#superseded.add(id);
     }
   }
 

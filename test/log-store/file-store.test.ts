@@ -238,3 +238,36 @@ test('[LOG-507] file: opening on a disk that is full or broken says so', async (
     syncBuiltinESMExports();
   });
 });
+
+test('[LOG-37] file: files that another program had open are deleted later', (t) =>
+  withRig(createSmallSegments, async (rig, directory) => {
+    const { rm } = fs.promises;
+    const held = new Set<string>();
+    let isHeld = true;
+    t.mock.method(fs.promises, 'rm', async (...args: Parameters<typeof rm>) => {
+      if (!isHeld || !/snapshot-|\.log$/.test(String(args[0]))) return await rm(...args);
+      held.add(String(args[0]));
+      throw Object.assign(new Error('in use'), { code: 'EBUSY' });
+    });
+    syncBuiltinESMExports();
+    t.after(() => (t.mock.restoreAll(), syncBuiltinESMExports()));
+    const store = await rig.open(directory);
+    let last = 0;
+    const fillAndCompact = async (): Promise<void> => {
+      // Each write fills a segment, so there are more of them than are kept for reuse.
+      for (let n = 0; n < 20; n++) await store.storeEntries(entries(last + 1, (last += 300)));
+      await store.saveSnapshot(snapshotMeta(last), chunksOf(bytesOf('state')));
+      await store.write({ compactThrough: index(last) });
+    };
+    while (!/snapshot-/.test([...held].join()) || !/\.log/.test([...held].join())) {
+      assert.ok(last < 20_000);
+      await fillAndCompact();
+    }
+    isHeld = false;
+    for (const _ of [1, 2]) await fillAndCompact();
+    await store.close();
+    assert.deepEqual(
+      [...held].filter((file) => fs.existsSync(file)),
+      [],
+    );
+  }));

@@ -116,6 +116,8 @@ export class SegmentFiles {
   readonly #syncs: boolean;
   /** Obsolete segments, whose files will be reused. */
   #spares: number[] = [];
+  /** Obsolete segments whose removal is retried, since another program may have them open. */
+  readonly #unwanted = new Set<number>();
   /** The files of segments up to this number are never reused: see `retireThrough`. */
   #retiredThrough = 0;
 
@@ -187,7 +189,11 @@ export class SegmentFiles {
   async release(number: number): Promise<void> {
     const isOwn = number > this.#retiredThrough;
     if (isOwn && this.#spares.length < MAX_SPARES) this.#spares.push(number);
-    else await rm(this.#path(number), { force: true });
+    else this.#unwanted.add(number);
+    for (const one of this.#unwanted) {
+      const removal = rm(this.#path(one), { force: true });
+      await removal.then(() => this.#unwanted.delete(one)).catch(() => undefined);
+    }
   }
 
   /** Deletes the spare files, to free disk space. */
@@ -203,6 +209,7 @@ export class SegmentFiles {
   /** Forgets the spare and retired segments. The next `open` of the store finds their files. */
   reset(): void {
     this.#spares = [];
+    this.#unwanted.clear();
     this.#retiredThrough = 0;
   }
 }
