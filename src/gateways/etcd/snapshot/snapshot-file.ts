@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { MalformedBytesError, MIB } from '../../../base/index.ts';
-import { BoltDatabase, readMeta, type RandomAccess } from './bolt.ts';
+import { BoltDatabase, readMeta, type BoltMeta, type RandomAccess } from './bolt.ts';
 
 const HASH_BYTES = 32;
 const BLOCK_BYTES = MIB;
@@ -74,6 +74,7 @@ function onDisk(descriptor: number): RandomAccess {
 async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess> {
   const blocks: Buffer[] = [];
   let size = 0;
+  let meta: BoltMeta | undefined;
   const read = (position: number, length: number): Buffer => {
     const first = Math.floor(position / BLOCK_BYTES);
     const parts = blocks.slice(first, Math.ceil((position + length) / BLOCK_BYTES));
@@ -89,7 +90,7 @@ async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess
       size += part.length;
     }
     if (size <= MAX_SURPLUS_BYTES) continue;
-    const { pages, pageBytes } = readMeta({ size, read });
+    const { pages, pageBytes } = (meta ??= readMeta({ size, read }));
     if (size > pages * pageBytes + MAX_SURPLUS_BYTES)
       throw new MalformedBytesError('there is more after the end');
   }
