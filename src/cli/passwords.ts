@@ -65,19 +65,35 @@ async function ask(what: string): Promise<Secret> {
     const remedy = 'give --password-file FILE, or `-` for standard input';
     throw usageError(`there is no terminal to ask for the ${what}: ${remedy}`);
   }
-  if (hidden === undefined) {
-    // Without an output, readline shows nothing. It closes at Ctrl-D.
-    const terminal = createInterface({ input: stdin, terminal: true, historySize: 0 });
-    // Ctrl-C sends no signal while echo is off, and must also end a login between two prompts.
-    terminal.once('SIGINT', () => (restoreEcho(), stderr.write('\n'), process.exit(INTERRUPTED)));
-    hidden = { terminal, lines: terminal[Symbol.asyncIterator]() };
-  }
+  hidden ??= hideEcho();
   // Prompt only now that echo is off, so that nothing typed after the prompt is shown.
-  stderr.write(`${what}: `);
+  hidden.terminal.setPrompt(`${what}: `);
+  stderr.write(hidden.terminal.getPrompt());
   const line = await hidden.lines.next();
   stderr.write('\n');
   if (line.done === true) throw new ExitError(INTERRUPTED);
   return typedSecret(line.value);
+}
+
+function hideEcho(): NonNullable<typeof hidden> {
+  const { stdin, stderr, env } = process;
+  // With TERM=dumb, readline would take Backspace for a character of the password.
+  const isDumb = env['TERM'] === 'dumb';
+  if (isDumb) delete env['TERM'];
+  // Without an output, readline shows nothing. It closes at Ctrl-D.
+  const terminal = createInterface({ input: stdin, terminal: true, historySize: 0 });
+  if (isDumb) env['TERM'] = 'dumb';
+  // Ctrl-C sends no signal while echo is off, and must also end a login between two prompts.
+  terminal.once('SIGINT', () => (restoreEcho(), stderr.write('\n'), process.exit(INTERRUPTED)));
+  // Nor does Ctrl-Z. Like a terminal, discard the line and suspend the whole process group.
+  terminal.on('SIGTSTP', () => {
+    terminal.write(null, { ctrl: true, name: 'u' });
+    stdin.setRawMode(false);
+    process.kill(0, 'SIGTSTP');
+    stdin.setRawMode(true);
+    stderr.write(`\n${terminal.getPrompt()}`);
+  });
+  return { terminal, lines: terminal[Symbol.asyncIterator]() };
 }
 
 function restoreEcho(): void {
@@ -93,6 +109,8 @@ export async function agrees(question: string): Promise<boolean> {
   const terminal = createInterface({ input: stdin, output: stderr });
   const input = await new Promise<string>((resolve) => {
     terminal.once('close', () => resolve(''));
+    // Readline pauses when the process returns from Ctrl-Z.
+    terminal.on('SIGCONT', () => terminal.resume());
     terminal.question(question, resolve);
   });
   terminal.close();

@@ -179,7 +179,9 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 async function typed(lines: string, ...args: readonly string[]): Promise<string> {
   const login = args.some((arg) => arg.startsWith('--user')) ? [] : OPS;
   const program = [process.execPath, MAIN, '--endpoints', cluster.endpoint, ...login, ...args];
-  const child = spawn('python3', ['-c', ON_TERMINAL, lines, ...program], { timeout: 60_000 });
+  // The least capable terminal, for which readline has no line editing.
+  const options = { timeout: 60_000, env: { ...process.env, TERM: 'dumb' } };
+  const child = spawn('python3', ['-c', ON_TERMINAL, lines, ...program], options);
   let said = '';
   for await (const chunk of child.stdout) said += String(chunk);
   return said;
@@ -201,6 +203,12 @@ test('[CLI-525] pasted passwords all count, and `-` at a terminal asks', async (
   const dash = await typed('fourth', 'whoami', '--user', 'bob', '--password-file', '-');
   assert.match(dash, /^password of bob: \s+bob, /);
   assert.doesNotMatch(pasted + dash, /third|fourth/);
+});
+
+test('[CLI-525] Backspace edits a password, and Ctrl-Z begins it anew', async () => {
+  assert.match(await typed('foux\x7frth', 'whoami', '--user', 'bob'), /^bob, /m);
+  const resumed = await typed('x\x1afourth', 'whoami', '--user', 'bob');
+  assert.match(resumed, /^password of bob: \s+password of bob: \s+bob, /);
 });
 
 test('[CLI-525] Ctrl-C after pasted passwords changes nothing', async () => {
