@@ -4,17 +4,10 @@
  */
 import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { lockPath } from '../log-store/lock/path-lock.ts';
 
 const NAME = 'holdfast.lock';
-
-/**
- * Returns the lock file's path. On Windows it lies beside the data directory, since `recover` moves
- * the directory, and Windows cannot move one that has an open file.
- */
-const ownerFileOf = (data: string): string =>
-  process.platform === 'win32' ? `${resolve(data)}.lock` : join(data, NAME);
 
 /** Throws if another process has taken the lock. */
 export type StillLocked = () => void;
@@ -28,7 +21,7 @@ export async function whileLocked<T>(
   data: string,
   work: (stillLocked: StillLocked) => Promise<T>,
 ): Promise<T> {
-  const lock = await lockPath(data, ownerFileOf(data));
+  const lock = await lockPath(data, join(data, NAME));
   try {
     return await work(() => {
       const loss = lock.lost();

@@ -8,7 +8,7 @@ import type { Session } from '../client/index.ts';
 import type { ClientSession } from '../client/sessions/client-session.ts';
 import { elapsedMs, readClocks, type ClockReading } from '../system/index.ts';
 import { EXIT, ExitError } from './exit.ts';
-import type { LockedProcesses } from './locked-processes.ts';
+import { GUARD_READY, type LockedProcesses } from './locked-processes.ts';
 
 export interface GuardOrder {
   readonly target: LockedProcesses;
@@ -19,7 +19,6 @@ export interface GuardOrder {
 }
 
 const GUARD = fileURLToPath(new URL('lock-guard.js', import.meta.url));
-const READY = 'the guard is ready\n';
 const ENDED = "the command's watchdog process has ended";
 const ADVICE = 'check what NODE_OPTIONS preloads';
 const RENEWALS_PER_TTL = 6;
@@ -55,8 +54,8 @@ export class CommandGuard {
     guard.stdin.on('error', () => undefined);
     // A module that NODE_OPTIONS preloads runs in the guard, too. It may print, or fail.
     let printed = '';
-    for await (const chunk of guard.stdout) if ((printed += chunk).includes(READY)) break;
-    if (!printed.includes(READY)) throw new ExitError(EXIT.rejected, `${ENDED}: ${ADVICE}`);
+    for await (const chunk of guard.stdout) if ((printed += chunk).includes(GUARD_READY)) break;
+    if (!printed.includes(GUARD_READY)) throw new ExitError(EXIT.rejected, `${ENDED}: ${ADVICE}`);
     guard.once('exit', (code) => {
       if (code === 0 || guard.killed) return;
       process.stderr.write(`warning: ${ENDED}, so the command can outlive holdfast: ${ADVICE}\n`);

@@ -6,7 +6,7 @@
 import { createInterface } from 'node:readline';
 import { elapsedMs } from '../system/index.ts';
 import type { GuardOrder } from './guarded-command.ts';
-import { signalAll } from './locked-processes.ts';
+import { GUARD_READY, signalAll } from './locked-processes.ts';
 
 const CHECK_INTERVAL_MS = 50;
 
@@ -39,4 +39,4 @@ setInterval(() => {
   if (order !== undefined && elapsedMs(order.renewedAt) > order.heldForMs) endCommand();
 }, CHECK_INTERVAL_MS);
 // `holdfast` closes the pipe after this line, and a preloaded module may write later.
-process.stdout.on('error', () => undefined).write('the guard is ready\n');
+process.stdout.on('error', () => undefined).write(GUARD_READY);

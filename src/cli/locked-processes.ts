@@ -1,7 +1,10 @@
 /** Finds and signals all processes of a command that runs under a lock. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
-import { findFamily } from './windows-processes.ts';
+import { findFamily, type ProcessId } from './windows-processes.ts';
+
+/** What the watchdog process prints once it can kill a command. */
+export const GUARD_READY = 'the guard is ready\n';
 
 /** Identifies the processes of a command. */
 export interface LockedProcesses {
@@ -25,13 +28,6 @@ export function ownTerminalSession(): string {
   return statOf('self')?.session ?? '';
 }
 
-/** A process. Its start time distinguishes it from a later one with the same pid. */
-export interface ProcessId {
-  readonly pid: number;
-  readonly parent: number;
-  readonly startedAt: string | undefined;
-}
-
 interface Process extends ProcessId {
   readonly isMarked: boolean;
 }
@@ -47,6 +43,14 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): Proc
   const { pid, terminalSession } = target;
   const isDetached = pid !== undefined && terminalSession === undefined;
   const signalled = new Map<number, ProcessId>();
+  const signalEach = (found: readonly ProcessId[]): void => {
+    for (const one of found) {
+      signalled.set(one.pid, { pid: one.pid, parent: one.parent, startedAt: one.startedAt });
+      send(one.pid, signal);
+    }
+  };
+  // A listing may hang on Windows, and a killed process still leads to its children there.
+  if (signal === 'SIGKILL' && process.platform === 'win32') signalEach(target.known);
   // The search takes time, in which a command that must end is suspended.
   if (isDetached && signal === 'SIGKILL' && process.platform === 'linux') send(-pid, 'SIGSTOP');
   const sessions = new Set<string>();
@@ -64,10 +68,7 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): Proc
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const found = (present ?? scan()).filter((one) => !signalled.has(one.pid));
     if (found.length === 0) break;
-    for (const one of found) {
-      signalled.set(one.pid, { pid: one.pid, parent: one.parent, startedAt: one.startedAt });
-      send(one.pid, signal);
-    }
+    signalEach(found);
   }
   return [...signalled.values(), ...apart];
 }

@@ -19,11 +19,11 @@ import { syncDirectory } from '../log-store/directory.ts';
 import type { StillLocked } from './data-lock.ts';
 import { restoreInto, type RestoreFlags } from './restore-directory.ts';
 
-/** Whether this process may create files beside the directory. */
+/** Whether this process may create files beside the directory. A root has no such place. */
 export function mayWriteBeside(data: string): boolean {
   try {
     accessSync(dirname(data), constants.W_OK);
-    return true;
+    return dirname(data) !== data;
   } catch {
     return false;
   }
@@ -31,6 +31,8 @@ export function mayWriteBeside(data: string): boolean {
 
 /** Whether the directory can be renamed: its parent is writable, and it is no mount point. */
 export function isMovable(data: string): boolean {
+  // Windows cannot rename a directory in which any process works or has a file open.
+  if (process.platform === 'win32') return false;
   // Moving a symbolic link would leave the old cluster at its target.
   if (lstatSync(data).isSymbolicLink()) return false;
   if (!mayWriteBeside(data) || statSync(data).dev !== statSync(dirname(data)).dev) return false;

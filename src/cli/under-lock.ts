@@ -10,7 +10,7 @@ import { EXIT, errorLine, exitCodeOfSignal, ExitError } from './exit.ts';
 import { CommandGuard } from './guarded-command.ts';
 import { ownTerminalSession, signalAll, statOf, type LockedProcesses } from './locked-processes.ts';
 import { ignoresHangUp } from './nohup.ts';
-import { familyOf, watchProcesses, type WindowsProcess } from './windows-processes.ts';
+import { familyOf, findFamily, watchProcesses, type ProcessId } from './windows-processes.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 /** The timeout for closing a session. After that it is left to expire. */
@@ -120,6 +120,8 @@ export function runUnderLock(
     const finish = (): void => {
       ended.abort();
       stopListening();
+      // The pids of ended processes may have been reused. If this listing hangs, the guard kills.
+      if (IS_WINDOWS) target = { ...target, known: findFamily(target.known) };
       // Kill the processes that the command left running, which would continue without the lock.
       signalCommand('SIGKILL');
     };
@@ -141,7 +143,7 @@ export function runUnderLock(
     const { pid } = child;
     const known = IS_WINDOWS && pid !== undefined ? [{ pid, parent: process.pid, startedAt }] : [];
     guard.protect((target = { ...target, pid, known }));
-    const listed = (all: readonly WindowsProcess[]): void =>
+    const listed = (all: readonly ProcessId[]): void =>
       guard.protect((target = { ...target, known: familyOf(target.known, all) }));
     if (IS_WINDOWS) void watchProcesses(listed, ended.signal);
     child.once('error', fail);

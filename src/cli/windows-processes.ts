@@ -7,10 +7,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-export interface WindowsProcess {
+/** A process. Its start time distinguishes it from a later one with the same pid. */
+export interface ProcessId {
   readonly pid: number;
   readonly parent: number;
-  /** In ISO 8601 and UTC, so that times compare as text. */
+  /** On Windows in ISO 8601 and UTC, so that times compare as text. */
   readonly startedAt: string | undefined;
 }
 
@@ -28,9 +29,10 @@ const OPTIONS = { encoding: 'latin1', windowsHide: true, timeout: 30_000 } as co
 const ROW = /^(?:(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d\.\d{3})\d*([+-]\d+) +)?(\d+) +(\d+)\s*$/gm;
 /** The lister that has worked last. */
 let lister = LISTERS[0]!;
+let hasWarned = false;
 
 /** Reads a lister's output, which may be UTF-16. Its times are local, with minutes from UTC. */
-export function parseProcesses(text: string): WindowsProcess[] {
+export function parseProcesses(text: string): ProcessId[] {
   return [...text.replaceAll('\0', '').matchAll(ROW)].map((row) => {
     const [, year, month, day, hour, minute, second, offset, parent, pid] = row;
     const localMs = Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
@@ -40,12 +42,9 @@ export function parseProcesses(text: string): WindowsProcess[] {
 }
 
 /** Returns those of `all` that are `known`, or descend from a known process, even an ended one. */
-export function familyOf(
-  known: readonly WindowsProcess[],
-  all: readonly WindowsProcess[],
-): WindowsProcess[] {
-  const startOf = (one: WindowsProcess): string => one.startedAt ?? '';
-  const family = new Set<WindowsProcess>();
+export function familyOf(known: readonly ProcessId[], all: readonly ProcessId[]): ProcessId[] {
+  const startOf = (one: ProcessId): string => one.startedAt ?? '';
+  const family = new Set<ProcessId>();
   const ancestors = new Set(known);
   for (const ancestor of ancestors) {
     // Windows reuses pids quickly, so a child must have begun while the ancestor had the pid.
@@ -61,8 +60,9 @@ export function familyOf(
 }
 
 /** Returns the running family of `known`, or `known` itself if processes cannot be listed. */
-export function findFamily(known: readonly WindowsProcess[]): readonly WindowsProcess[] {
-  for (const one of known.length === 0 ? [] : new Set([lister, ...LISTERS])) {
+export function findFamily(known: readonly ProcessId[]): readonly ProcessId[] {
+  if (known.length === 0) return known;
+  for (const one of new Set([lister, ...LISTERS])) {
     try {
       const [file, ...args] = one;
       const stdio = ['ignore', 'pipe', 'ignore'] as ['ignore', 'pipe', 'ignore'];
@@ -74,6 +74,7 @@ export function findFamily(known: readonly WindowsProcess[]): readonly WindowsPr
       // Try the next lister.
     }
   }
+  warnOfListers();
   return known;
 }
 
@@ -82,7 +83,7 @@ export function findFamily(known: readonly WindowsProcess[]): readonly WindowsPr
  * after both its parent and its grandparent have ended. Pauses for nine tenths of the time or more.
  */
 export async function watchProcesses(
-  listed: (all: readonly WindowsProcess[]) => void,
+  listed: (all: readonly ProcessId[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
   for (const one of LISTERS) {
@@ -103,6 +104,11 @@ export async function watchProcesses(
       // Try the next lister.
     }
   }
-  if (signal.aborted) return;
+  if (!signal.aborted) warnOfListers();
+}
+
+function warnOfListers(): void {
+  if (hasWarned) return;
+  hasWarned = true;
   process.emitWarning('wmic and PowerShell fail, so children of the command may outlive its lock');
 }

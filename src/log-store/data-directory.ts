@@ -23,12 +23,16 @@ const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
 /** The file that marks a directory as a file store or a LevelDB store. */
 export const STORE_MARKER = 'HOLDFAST';
 
-/**
- * Whether the system has put this name into a directory: a new volume has `lost+found`, and the
- * Finder of macOS leaves `.DS_Store`. A directory with only these counts as empty.
- */
+/** What Linux, macOS and Windows put on a volume, or into a folder that they show. */
+const SYSTEM_FILES = [
+  /^lost\+found$/,
+  /^\.(?:DS_Store|fseventsd|Spotlight-V100|TemporaryItems|Trashes)$/,
+  /^(?:System Volume Information|\$RECYCLE\.BIN|desktop\.ini)$/i,
+];
+
+/** Whether the system has put this name into a directory. With only these, it counts as empty. */
 export function isSystemFile(name: string): boolean {
-  return name === 'lost+found' || name === '.DS_Store';
+  return SYSTEM_FILES.some((pattern) => pattern.test(name));
 }
 
 /** Returns the kinds of store in a data directory: one, unless `change-store` was interrupted. */

@@ -10,6 +10,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { signalAll } from '../../src/cli/locked-processes.ts';
+import { isMovable, mayWriteBeside } from '../../src/cli/recover-in-place.ts';
 import { familyOf, parseProcesses } from '../../src/cli/windows-processes.ts';
 import { FileLogStore } from '../../src/index.ts';
 
@@ -49,6 +50,28 @@ test("[CLI-790] Windows: a command's orphans are found, and no process with a re
   ];
   const pids = familyOf(known, all).map(({ pid }) => pid);
   assert.deepEqual(pids, [12, 15, 13]);
+});
+
+test('[CLI-790] Windows: known processes are killed first, and a failed listing warns', (t) => {
+  const steps: unknown[] = [];
+  t.mock.method(childProcess, 'execFileSync', () => {
+    steps.push('list');
+    throw new Error('timed out');
+  });
+  t.mock.method(process, 'kill', (pid: number) => steps.push(pid));
+  const warn = t.mock.method(process, 'emitWarning', () => undefined);
+  pretend(t, 'win32');
+  const known = [10, 11].map((pid) => ({ pid, parent: pid - 1, startedAt: undefined }));
+  signalAll({ pid: 10, mark: 'mark', terminalSession: '', known }, 'SIGKILL');
+  assert.deepEqual(steps.slice(0, 3), [10, 11, 'list']);
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /may outlive its lock/);
+});
+
+test('[REPLICA-118] Windows: recover works inside the directory, which may be a root', (t) => {
+  const path = storeDirectory(t);
+  assert.equal(mayWriteBeside('/'), false);
+  pretend(t, 'win32');
+  assert.equal(isMovable(path), false);
 });
 
 const row = (ids: string, command: string): string => `${ids} Sun Mar  1 13:00:00 2026 ${command}`;

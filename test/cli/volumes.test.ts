@@ -12,7 +12,7 @@ import { createStore } from '../../src/cli/store-choice.ts';
 import { FileLogStore, Holdfast, saveBackup, type LogStore } from '../../src/index.ts';
 import { runCli } from './run-cli.ts';
 
-const STRAYS = ['.DS_Store', 'lost+found'];
+const STRAYS = ['$RECYCLE.BIN', '.DS_Store', '.Trashes', 'System Volume Information', 'lost+found'];
 const home = fs.mkdtempSync(join(tmpdir(), 'holdfast-volumes-'));
 let isMounted = true;
 after(() => {
@@ -38,7 +38,9 @@ function newVolume(parent: 'read-only' | 'writable', hasStrays = true): string {
   const volume = join(fs.mkdtempSync(join(home, 'run-')), parent, 'volume');
   fs.mkdirSync(volume, { recursive: true });
   if (!hasStrays) return volume;
-  fs.mkdirSync(join(volume, 'lost+found'), { mode: 0o700 });
+  for (const name of STRAYS.filter((one) => one !== '.DS_Store')) {
+    fs.mkdirSync(join(volume, name), { mode: 0o700 });
+  }
   fs.writeFileSync(join(volume, '.DS_Store'), 'view settings');
   return volume;
 }

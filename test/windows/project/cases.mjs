@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'holdfast/client';
@@ -93,6 +94,11 @@ async function commands(t) {
   // `holdfast dev` stops its nodes in this way.
   node.disconnect();
   assert.equal(await node.ended, 0, node.output);
+  // Windows cannot rename a directory in which a process works.
+  const recover = [resolve(HOLDFAST), 'recover', '--data', '.'];
+  const inside = { cwd: 'data/commands', env: isWine ? { NODE_OPTIONS: '' } : {} };
+  const [, clusterId] = /--abandon (\S+)/.exec(await run(t, recover, inside));
+  await run(t, [...recover, '--abandon', clusterId], inside);
   const [address] = await freeAddresses(1);
   const place = ['--data', 'data/restored', '--store', 'file', '--peers', `r=${address}`];
   await run(t, [HOLDFAST, 'snapshot', 'restore', 'monday.hfb', '--id', 'r', ...place]);

@@ -9,10 +9,11 @@ export const HOLDFAST = 'node_modules/holdfast/bin/holdfast.js';
 const DEADLINE_MS = 180_000;
 
 /** Starts Node.js. The process is killed when the test `t` ends. */
-export function start(t, args, { env = {}, ipc = false } = {}) {
+export function start(t, args, { env = {}, ipc = false, cwd } = {}) {
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'pipe', 'pipe', ...(ipc ? ['ipc'] : [])],
     env: { ...process.env, ...env },
+    cwd,
   });
   child.output = '';
   for (const stream of [child.stdout, child.stderr]) {
