@@ -109,12 +109,18 @@ function clientFiles(flags: TlsFlags): TlsFlags {
   return { tlsCa: tlsCa || undefined, tlsCert: tlsCert || undefined, tlsKey: tlsKey || undefined };
 }
 
-/** Reads and checks a client's PEM files; undefined when no option names one. */
-async function clientTls(files: TlsFlags): ReturnType<typeof readTlsFiles> {
+/**
+ * Reads and checks a client's TLS options; undefined if there are none. `connect` reuses the parsed
+ * texts as long as it gets this very object.
+ */
+async function clientTls(flags: GlobalFlags): Promise<ConnectOptions['tls']> {
+  const files = clientFiles(flags);
   const texts = await readTlsFiles(files);
+  const serverName = flags.tlsServerName ?? process.env['HOLDFAST_TLS_SERVER_NAME'];
+  const tls = serverName ? { ...texts, serverName } : texts;
   try {
-    if (texts !== undefined) (await import('../protocol/index.ts')).loadTls(texts);
-    return texts;
+    if (tls !== undefined) (await import('../protocol/index.ts')).loadTls(tls);
+    return tls;
   } catch (error) {
     throw errorWithFileNames(error, files);
   }
@@ -200,9 +206,7 @@ export async function clientTarget(
 ): Promise<{ readonly options: GlobalOptions; readonly target: ConnectOptions }> {
   const flags = command.optsWithGlobals<GlobalFlags>();
   const options = await globalOptions(command, flags);
-  const texts = await clientTls(clientFiles(flags));
-  const serverName = flags.tlsServerName ?? process.env['HOLDFAST_TLS_SERVER_NAME'];
-  const tls = serverName ? { ...texts, serverName } : texts;
+  const tls = await clientTls(flags);
   const { endpoints, timeoutMs: requestTimeout } = options;
   const name = nameOf(command);
   const target = { endpoints, requestTimeout, name, ...(tls === undefined ? {} : { tls }) };

@@ -25,6 +25,14 @@ export * from './login-token.ts';
 export * from './open-socket.ts';
 export * from './outgoing-batch.ts';
 export * from './password-proof.ts';
-export { certificatesIn, damageIn, pemText, readTls, type PemTexts, type TlsInput } from './pem.ts';
+export {
+  certificatesIn,
+  damageIn,
+  ignoredIn,
+  pemText,
+  readTls,
+  type PemTexts,
+  type TlsInput,
+} from './pem.ts';
 export * from './secure-context.ts';
 export * from './self-handshake.ts';

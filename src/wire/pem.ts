@@ -1,6 +1,10 @@
 /**
  * The only reader of keys and certificates. OpenSSL skips what it cannot parse without an error, so
  * TLS gets only texts that were encoded here.
+ *
+ * As in OpenSSL, text before BEGIN on the same line disables a block. Only white space, other
+ * blocks, and the opening quote or bracket of a value do not. So a text that has lost its newlines
+ * never enables a CA that may have been commented out. `ignoredIn` reports what was left out.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
@@ -29,14 +33,21 @@ interface Block {
   readonly certificates: readonly X509Certificate[];
 }
 
-const BLOCK = /(#[ \t]*)?-----BEGIN\s([A-Z0-9\s]+)-----(.*?)(-----END|(?=-----BEGIN)|$)/gs;
-const COMMENTED_BEGIN = /^[ \t]*(?:#|\/\/|;).*-----BEGIN.*/gm;
+const END = /-----END(?:[A-Z0-9\s]*-----(?!BEGIN))?|(?=-----BEGIN)|$/.source;
+/** The text before a block, and the block's label, body and END marker. */
+const BLOCK = new RegExp(String.raw`(.*?)-----BEGIN\s([A-Z0-9\s]+)-----(.*?)(${END})`, 'gsy');
+/** What may precede BEGIN on its line, apart from other blocks. */
+const OPENING = /^(?!.*(?:#|\/\/|;))(?:.*["'[])?\s*$/;
+/** A trace of a key or certificate: in base64, in base64 twice, or a name in DER. */
+const ENCODED = /(?:M[CHI]|LS0t)[A-Za-z0-9+/]{40}|\p{Cc}{2}U\p{Cc}/u;
 const CERTIFICATE_LABEL = /^(?:(?:TRUSTED |X509 )?CERTIFICATE|PKCS7|)$/;
 const KEY_LABELS = ['PRIVATE KEY', 'RSA PRIVATE KEY', 'EC PRIVATE KEY'];
 /** Escapes by their last character. All others stand for white space. */
 const ESCAPED: Readonly<Record<string, string>> = { '/': '/', b: '+', B: '+' };
 /** The start of a PKCS #12 file in hex: a sequence, and version 3. */
 const PKCS12 = /^30(?:80|82....)020103/;
+/** The start of an encrypted key in hex: two sequences, and a scheme of PKCS #5 or PKCS #12. */
+const ENCRYPTED = /^(?:30(?:81|82..)?..){2}06..2a864886f70d01(?:05|0c)/;
 
 /**
  * Parses keys and certificates, and encodes them anew.
@@ -71,6 +82,13 @@ export function damageIn(name: 'ca' | 'cert', input: string | Uint8Array): strin
   return at < 0 ? undefined : `tls.${name} is truncated or damaged in its certificate ${at + 1}`;
 }
 
+/** Returns a warning if the text seems to have a certificate outside the blocks that count. */
+export function ignoredIn(name: keyof TlsInput, input: string | Uint8Array): string | undefined {
+  if (!ENCODED.test(parse(input).ignored)) return undefined;
+  const cause = 'it is not PEM, or has other text before BEGIN on the same line';
+  return `tls.${name} has a ${name === 'key' ? name : 'certificate'} that is ignored: ${cause}`;
+}
+
 /** Converts a file's bytes to a text that `readTls` reads in the same way. */
 export function pemText(input: string | Uint8Array): string {
   if (typeof input === 'string') return input;
@@ -85,22 +103,35 @@ export function encodePem(label: string, der: Buffer): string {
 }
 
 function blocksIn(input: string | Uint8Array): Block[] {
-  const text = pemText(input)
-    // What UTF-16 and byte order marks leave in a text that was decoded as UTF-8.
-    .replaceAll(/[\0\ufeff\ufffd]/g, '')
-    // The escapes of JSON and of env files, also if they were applied twice.
-    .replaceAll(/\\{1,4}(?:u002b|[nrt/])/gi, (escape) => ESCAPED[escape.at(-1)!] ?? '\n');
-  if (text.includes('-----BEGIN')) {
-    // In a text that has lost its newlines, the end of a comment is unknown.
-    const active = /[\r\n]/.test(text.trim()) ? text.replaceAll(COMMENTED_BEGIN, '') : text;
-    return [...active.matchAll(BLOCK)]
-      .filter(([, comment]) => comment === undefined)
-      .map(([, , label = '', body = '', end]) => blockOf(label, end ? body : ''));
+  return parse(input).blocks;
+}
+
+function parse(input: string | Uint8Array): { blocks: Block[]; ignored: string } {
+  // What UTF-16 and byte order marks leave in a text that was decoded as UTF-8.
+  const escaped = pemText(input).replaceAll(/[\0\ufeff\ufffd]/g, '');
+  // Among real lines, an escaped newline does not end a comment.
+  const space = /[\r\n]/.test(escaped.trim()) ? ' ' : '\n';
+  // The escapes of JSON and of env files, also if they were applied twice.
+  const text = escaped.replaceAll(/\\{1,4}(?:u002b|[nrt/])/gi, (escape) => {
+    return ESCAPED[escape.at(-1)!] ?? (escape.endsWith('t') ? ' ' : space);
+  });
+  if (!text.includes('-----BEGIN')) {
+    // DER, or a whole PEM file in base64, as in a secret of Kubernetes.
+    const whole = blockOf('', text.replaceAll(/["']/g, ''));
+    if (whole.der.length === 0) return { blocks: [], ignored: '' };
+    return whole.der[0] === 0x30 ? { blocks: [whole], ignored: '' } : parse(whole.der.toString());
   }
-  // DER, or a whole PEM file in base64, as in a secret of Kubernetes.
-  const whole = blockOf('', text.replaceAll(/["']/g, ''));
-  if (whole.der.length === 0) return [];
-  return whole.der[0] === 0x30 ? [whole] : blocksIn(whole.der.toString());
+  const blocks: Block[] = [];
+  let line = '';
+  const ignored = text.replaceAll(BLOCK, (all: string, ...parts: string[]) => {
+    const [before = '', label = '', body = '', end] = parts;
+    line = (line + before).split(/[\r\n]/).at(-1)!;
+    const counts = OPENING.test(line);
+    if (counts) blocks.push(blockOf(label, end ? body : ''));
+    line += end ? body.replaceAll(/[^\r\n]/g, '') : body;
+    return counts ? before : all;
+  });
+  return { blocks, ignored };
 }
 
 function blockOf(words: string, body: string): Block {
@@ -160,7 +191,7 @@ function readKey(input: string | Uint8Array): KeyObject {
       // The defect is named below.
     }
   }
-  if (label.startsWith('ENCRYPTED') || body.includes('ENCRYPTED')) {
+  if ((label + body).includes('ENCRYPTED') || ENCRYPTED.test(der.toString('hex', 0, 24))) {
     throw invalid('tls.key is encrypted: decrypt it with `openssl pkey -in FILE -out NEW`');
   }
   if (KEY_LABELS.includes(label)) throw invalid('tls.key is truncated or damaged');
@@ -174,6 +205,8 @@ function lacks(name: keyof TlsInput, input: string | Uint8Array): HoldfastError 
     const remedy = 'convert it with `openssl pkcs12 -in FILE -nodes -out NEW`';
     return invalid(`tls.${name} is a PKCS #12 (.pfx) file: ${remedy}`);
   }
+  const ignored = ignoredIn(name, input);
+  if (ignored !== undefined) return invalid(ignored);
   const labels = [...new Set(blocks.map(({ label }) => label))].join(', ');
   const wanted = name === 'key' ? 'private key for TLS' : 'certificate';
   const defect = labels === '' ? `is not a PEM text with a ${wanted}` : `has no ${wanted}`;

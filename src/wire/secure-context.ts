@@ -24,10 +24,11 @@ export type TlsRole = keyof typeof USAGES;
 export const TLS_ROLES: readonly TlsRole[] = ['server', 'client'];
 
 const known = new WeakMap<TlsInput, TlsInput & { options: PemTexts; until: number }>();
+const contexts = new WeakMap<PemTexts, SecureContext>();
 
 /**
  * Returns the options for a secure context. The result is the same object until `tls` is renewed,
- * or one of its intermediate CAs expires.
+ * or one of its intermediate CAs becomes valid or expires.
  * @throws HoldfastError `invalid-argument` as `readTls` does
  */
 export function secureOptions(tls: TlsInput): PemTexts {
@@ -37,26 +38,31 @@ export function secureOptions(tls: TlsInput): PemTexts {
   const isSame = last !== undefined && last.key === key && last.cert === cert && last.ca === ca;
   if (isSame && now < last.until) return last.options;
   const texts = readTls(tls);
-  const anchors = intermediateAnchors(certificatesIn(texts.ca ?? ''), now);
+  const all = intermediateAnchors(certificatesIn(texts.ca ?? ''));
+  // OpenSSL does not check the dates of an intermediate CA that is an anchor.
+  const anchors = all.filter((one) => datesOf(one)[0] <= now && now < datesOf(one)[1]);
   const marked = anchors.reduce((text, one) => text?.replace(String(one), asAnchor(one)), texts.ca);
   const options = { ...texts, ...(marked && { ca: marked }) };
-  const until = Math.min(...anchors.map(({ validTo }) => Date.parse(validTo)));
+  const until = Math.min(...all.flatMap(datesOf).filter((date) => date > now));
   known.set(tls, { key, cert, ca, options, until });
   return options;
 }
 
-/** Returns the CAs that are trusted now although their issuer is not among `all`. */
-export function intermediateAnchors(all: X509Certificate[], now: number): X509Certificate[] {
-  // OpenSSL does not check the dates of an intermediate CA that is an anchor.
-  const valid = all.filter((one) => one.ca && now < Date.parse(one.validTo));
-  return valid.filter((one) => !all.some((by) => one.checkIssued(by)));
+function datesOf({ validFrom, validTo }: X509Certificate): [from: number, to: number] {
+  return [Date.parse(validFrom), Date.parse(validTo)];
+}
+
+/** Returns the CAs that are trusted, while valid, although their issuer is not among `all`. */
+export function intermediateAnchors(all: X509Certificate[]): X509Certificate[] {
+  return all.filter((one) => one.ca && !all.some((by) => one.checkIssued(by)));
 }
 
 /** @throws HoldfastError `invalid-argument`, also for a key that OpenSSL considers too weak */
 export function loadTls(tls: TlsInput): SecureContext {
   const options = secureOptions(tls);
   try {
-    return createSecureContext(options);
+    if (!contexts.has(options)) contexts.set(options, createSecureContext(options));
+    return contexts.get(options)!;
   } catch (cause) {
     const message = `tls.cert and tls.key cannot be used: ${messageOf(cause)}`;
     throw new HoldfastError('invalid-argument', message, { cause });

@@ -4,6 +4,8 @@ import { connect, TLSSocket } from 'node:tls';
 import type { PemTexts } from './pem.ts';
 import { loadTls, type TlsRole } from './secure-context.ts';
 
+type RoleErrors = Partial<Record<TlsRole, Error & { readonly code?: string }>>;
+
 /** Members of a `TLSSocket` that Node.js does not document. */
 interface Internals {
   readonly _handle?: {
@@ -17,13 +19,13 @@ interface Internals {
 
 /**
  * Returns the error with which a peer that has the same `ca` rejects the certificate, for each role
- * in which it does. Host names are not compared.
+ * in which it does; undefined unless both sides finish the handshake. Host names are not compared.
  *
  * `renewCertificates` and `Holdfast.check` are synchronous, but Node.js completes each write only
  * in a later iteration of the event loop. So this function completes the writes itself. If a
- * release of Node.js lacks the members for that, the handshake stalls and reports no error.
+ * release of Node.js lacks the members for that, no handshake finishes.
  */
-export function handshakeErrors(tls: PemTexts): Partial<Record<TlsRole, Error>> {
+export function handshakeErrors(tls: PemTexts): RoleErrors | undefined {
   const options = { secureContext: loadTls(tls), requestCert: true, rejectUnauthorized: false };
   const inFlight: [from: TlsRole, bytes: Buffer][] = [];
   const wire = (from: TlsRole): Duplex =>
@@ -37,11 +39,12 @@ export function handshakeErrors(tls: PemTexts): Partial<Record<TlsRole, Error>> 
     client: connect({ ...options, socket: wires.client, checkServerIdentity: () => undefined }),
   };
   const other = { server: 'client', client: 'server' } as const;
-  const errors: Partial<Record<TlsRole, Error>> = {};
-  for (const role of Object.values(other)) {
-    const failed = (error: Error): void => void (errors.server ??= error);
-    sockets[role].on('error', failed).on('_tlsError', failed);
+  const errors: RoleErrors = {};
+  const unfinished = new Set(Object.values(other));
+  for (const role of unfinished) {
+    sockets[role].on('error', () => undefined);
     sockets[role].once('secure', () => {
+      unfinished.delete(role);
       const { _handle: handle } = sockets[role] as Internals;
       const error = handle?.verifyError?.();
       if (error) errors[other[role]] = error;
@@ -52,7 +55,7 @@ export function handshakeErrors(tls: PemTexts): Partial<Record<TlsRole, Error>> 
     wires[other[from]].emit('data', bytes);
   }
   for (const socket of Object.values(sockets)) socket.destroy();
-  return errors;
+  return unfinished.size === 0 ? errors : undefined;
 }
 
 function completeWrite(socket: TLSSocket): void {

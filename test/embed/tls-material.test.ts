@@ -1,7 +1,7 @@
 /** Keys and certificates as people have them: in any form, and with the usual defects. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,10 +18,10 @@ import {
   type HoldfastNode,
   type RegistryNodeOptions,
 } from '../../src/index.ts';
-import { parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
+import { ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
 import { certify, type Certified } from './support/certificates.ts';
 import { freeAddresses } from './support/cluster.ts';
-import { CARRIERS, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
+import { CARRIERS, isAmbiguous, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
 
 const isLong = process.env['HOLDFAST_LONG'] !== undefined;
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-tls-'));
@@ -72,9 +72,15 @@ test('[NET-900] every layout and carrier is read like the clean file', () => {
   const clean = meaningOf(good);
   for (const [layout, lay] of Object.entries(LAYOUTS)) {
     for (const [carrier, carry] of Object.entries(CARRIERS)) {
-      if (!isLong && layout !== 'clean' && carrier !== 'file') continue;
+      const isMixed = layout !== 'clean' && carrier !== 'file';
+      if (!isLong && isMixed && !isAmbiguous(layout, carrier)) continue;
       const changed = Object.entries(good).map(([name, text]) => [name, carry(lay(text))]);
-      assert.deepEqual(meaningOf(Object.fromEntries(changed)), clean, `${layout}, ${carrier}`);
+      const tls = Object.fromEntries(changed) as CertificateTexts;
+      if (isAmbiguous(layout, carrier)) assert.throws(() => readTls(tls), /text before BEGIN/);
+      else {
+        assert.deepEqual(meaningOf(tls), clean, `${layout}, ${carrier}`);
+        assert.equal(ignoredIn('ca', tls.ca!), undefined, `${layout}, ${carrier}`);
+      }
     }
   }
 });
@@ -100,12 +106,45 @@ test('[NET-900] a BEGIN line in a comment does not count', () => {
   assert.deepEqual(readTls({ ...own, key }), texts(own));
 });
 
+test('[NET-900] a disabled CA stays disabled in every carrier, and is reported', () => {
+  const { cert: off } = otherRoot;
+  const marks = ['#', '# retired: ', '// ', ';', 'REM ', '<!-- ', '# "'];
+  const files = marks.flatMap((mark) => [root.cert + mark + off, root.cert.trim() + mark + off]);
+  for (const [carrier, carry] of Object.entries(CARRIERS)) {
+    for (const ca of files.map(carry)) {
+      assert.deepEqual(readTls({ ca }), { ca: root.cert }, carrier);
+      assert.match(ignoredIn('ca', ca)!, /tls.ca has a certificate that is ignored/, carrier);
+    }
+  }
+  assert.deepEqual(readTls({ ca: JSON.stringify(`// ${off}${root.cert}`) }), { ca: root.cert });
+  for (const carrier of ['env file', 'echo without quotes']) {
+    const ca = `# ${CARRIERS[carrier]!(off + sister.cert)}\n${root.cert}`;
+    assert.deepEqual(readTls({ ca }), { ca: root.cert }, carrier);
+  }
+});
+
+test('[NET-900] a start and a renewal warn of a CA that is left out', async () => {
+  const lines: string[] = [];
+  const log = (_level: string, line: string): void => void lines.push(line);
+  const { raw } = new X509Certificate(otherRoot.cert);
+  const flat = `# Label: other ${otherRoot.cert.replaceAll('\n', ' ')}`;
+  await using node = await start({ ...good, ca: root.cert + String(raw) }, { log });
+  for (const other of [flat, raw.toString('base64'), otherRoot.cert.slice(1), '# no more']) {
+    assert.match(lines.splice(0).join('\n'), /tls.ca has a certificate that is ignored/);
+    node.renewCertificates({ ...good, ca: root.cert + other });
+  }
+  assert.doesNotMatch(lines.join('\n'), /tls\.ca/);
+});
+
 test('[NET-900] starts, renewals and clients work with seeded mixtures of forms', async () => {
   const seeds = isLong ? 100 : 2;
   for (let seed = 1; seed <= seeds; seed++) {
     const random = new RandomSource(createRandom(seed));
-    const change = (text: string): string =>
-      random.pick(Object.values(CARRIERS))(random.pick(Object.values(LAYOUTS))(text));
+    const change = (text: string): string => {
+      const [layout, lay] = random.pick(Object.entries(LAYOUTS));
+      const carriers = Object.entries(CARRIERS).filter(([name]) => !isAmbiguous(layout, name));
+      return random.pick(carriers)[1](lay(text));
+    };
     const mixture = (): CertificateTexts => {
       const { cert, key } = random.pick([own, rsa]);
       return { cert: change(cert), key: change(key), ca: change(good.ca) };
@@ -171,9 +210,18 @@ test('[NET-901] an intermediate CA is trusted only until it expires', async () =
   }
 });
 
-function encrypted(type: 'pkcs8' | 'sec1'): string {
+test('[NET-901] an intermediate CA is not trusted before it is valid', async () => {
+  const early = await authority('early', { startsAt: Date.now() + 3_600_000 });
+  const client = { ...texts(await issue({ by: early })), ca: root.cert };
+  await using node = await start({ ...good, ca: team.cert + early.cert });
+  await assert.rejects(write(node, client), { code: 'wrong-certificate' });
+});
+
+function encrypted(type: 'pkcs8' | 'sec1', format: 'pem' | 'der' = 'pem'): string {
   const secret = { cipher: 'aes-256-cbc', passphrase: 'secret' };
-  return String(createPrivateKey(own.key).export({ type, format: 'pem', ...secret }));
+  const key = createPrivateKey(own.key);
+  if (format === 'der') return key.export({ type, format, ...secret }).toString('base64');
+  return String(key.export({ type, format, ...secret }));
 }
 
 function pkcs12(): string {
@@ -188,6 +236,7 @@ const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[
   [{ key: rsa.key }, /tls.key belongs to another certificate than tls.cert/, true],
   [{ key: encrypted('pkcs8') }, /tls.key is encrypted/, true],
   [{ key: encrypted('sec1') }, /tls.key is encrypted/, true],
+  [{ key: encrypted('pkcs8', 'der') }, /tls.key is encrypted/, true],
   [{ key: own.key.slice(0, 100) }, /tls.key is truncated/, true],
   [{ key: '\n' }, /tls.key is empty/, true],
   [{ key: own.cert }, /tls.key has no private key for TLS, only CERTIFICATE/, true],
@@ -198,6 +247,7 @@ const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[
   [texts(clientOnly), /tls.cert lacks the extended key usage serverAuth/, true],
   // Only the handshake finds this one.
   [texts(signsNothing), /tls.cert fails a handshake as a client/, true],
+  [texts(await issue({ curve: 'secp256k1' })), /not finish a handshake.*secp256k1/, false],
   [texts(expired), /tls.cert expired on /, false],
   [texts(orphan), /tls.cert depends on the CA \(CN=old\), which expired/, false],
   [{ cert: leafOf(own) }, /tls.cert leads to \(CN=team\), which is not in tls.ca/, false],
@@ -256,6 +306,36 @@ test('[NET-903] a single node serves with a server certificate from another CA',
 
 test('[NET-902] a single node may be renewed with a server certificate', async () => {
   await using node = await start(good);
+  node.renewCertificates(texts(serverOnly));
+  await write(node, good);
+});
+
+test('[NET-902] a renewal keeps its intermediate CA where only clients know the root', async () => {
+  const direct = texts(await issue({ by: root }));
+  for (const ca of [{}, { ca: otherRoot.cert }]) {
+    await using node = await start({ ...texts(own), ...ca });
+    const unlinked = { key: own.key, cert: leafOf(own) };
+    assert.throws(() => node.renewCertificates(unlinked), /leads to \(CN=team\)/);
+    for (const next of [texts(outsider), direct]) node.renewCertificates(next);
+  }
+});
+
+test('[NET-903] an expired copy of the intermediate CA in `ca` is a warning', async () => {
+  const stale = await authority('team', { key: team.key, endsAt: Date.now() - 60_000 });
+  const lines: string[] = [];
+  const log = (_level: string, line: string): void => void lines.push(line);
+  await using node = await start({ ...good, ca: root.cert + stale.cert }, { log });
+  await write(node, { ...texts(outsider), ca: root.cert });
+  assert.match(lines.join('\n'), /depends on the CA \(CN=team\), which expired/);
+});
+
+test('[NET-902] [NET-903] a replica that may be alone is treated as a single node', async () => {
+  const [address = ''] = await freeAddresses(1);
+  const common = { create: true, store: new MemoryLogStore(), log: (): void => undefined };
+  for (const tls of [texts(own), { ...good, ca: sister.cert }, { ...good, ...texts(serverOnly) }]) {
+    assert.doesNotThrow(() => Holdfast.check({ ...common, discover: 'dns:localhost:7400', tls }));
+  }
+  await using node = await Holdfast.start({ ...common, discover: [address], tls: good });
   node.renewCertificates(texts(serverOnly));
   await write(node, good);
 });

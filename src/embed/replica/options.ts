@@ -93,7 +93,8 @@ export function replicaTls(
   { tls, discover }: Pick<ReplicaSetup, 'tls' | 'discover'>,
   log?: NodeLogger,
 ): RenewableTls | undefined {
-  const node = Array.isArray(discover) && discover.length === 1 ? 'single' : 'replica';
+  // Only a list shows in advance that there are other replicas.
+  const node = Array.isArray(discover) && discover.length > 1 ? 'replica' : 'single';
   return tls && provenTls({ ...tls, peerCertificates: 'id' }, node, log);
 }
 

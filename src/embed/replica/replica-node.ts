@@ -194,7 +194,9 @@ class ReplicaNode extends ClientNode {
 
   renewCertificates(tls: CertificateTexts): void {
     const { id, address } = this;
-    renewCertificates(this.#listeners.tls, tls, { id, address, isReplica: true });
+    const known = [...this.members(), ...this.#process.replica.status().replicas];
+    const isAlone = known.every((one) => one.address === address);
+    renewCertificates(this.#listeners.tls, tls, { id, address, isReplica: true, isAlone });
   }
 
   announceLeaving(handOverMs: number): void {

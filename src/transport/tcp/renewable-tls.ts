@@ -10,12 +10,13 @@ import {
   type CertificateExpiry,
   haveSameNames,
   hostOf,
+  ignoredIn,
   namesHost,
   namesId,
   readTls,
 } from '../../wire/index.ts';
 import type { ClientCertificates, PeerCertificates, TlsOptions } from './options.ts';
-import { defectsOf, widenedTrust, type DefectKind } from './tls-defects.ts';
+import { defectsOf, losesLink, widenedTrust, type DefectKind } from './tls-defects.ts';
 
 /** PEM texts that replace those in use. */
 export interface CertificateTexts {
@@ -28,6 +29,10 @@ export interface CertificateTexts {
 
 /** The options as a user gives them. */
 type GivenTls = Omit<TlsOptions, 'requestClientCertificate' | 'onRenewal'>;
+
+interface Log {
+  write(level: 'warn', line: string): void;
+}
 
 /** The node that a certificate is for. */
 interface Owner {
@@ -71,8 +76,10 @@ export class RenewableTls implements TlsOptions {
   #knownExpiry: CertificateExpiry | undefined;
   /** The `ca` of the start as it was given, whose damage a renewal may repeat. */
   readonly #firstCa: string | undefined;
+  readonly #log: Log | undefined;
 
-  constructor(tls: GivenTls) {
+  constructor(tls: GivenTls, log?: Log) {
+    this.#log = log;
     this.key = tls.key;
     this.cert = tls.cert;
     this.#firstCa = tls.ca;
@@ -132,6 +139,7 @@ export class RenewableTls implements TlsOptions {
     const present = found.size === 0 ? found : defectsOf(this);
     const isHarmless = (kind: DefectKind): boolean => {
       if (kind === 'expired' || kind === 'early') return false;
+      if (kind === 'issuer' && losesLink(this.cert, next.cert)) return false;
       // A single node is never a client itself.
       return present.has(kind) || (kind === 'client' && owner.isAlone === true);
     };
@@ -141,6 +149,8 @@ export class RenewableTls implements TlsOptions {
       defects[0]?.[1] ??
       this.#faultOfNames(certificatesIn(this.cert)[0]!, certificatesIn(next.cert)[0]!, owner);
     if (fault !== undefined) throw new Error(fault);
+    const fresh = [...found].flatMap(([kind, line]) => (line === present.get(kind) ? [] : line));
+    warn(this.#log, ca, fresh);
     return next;
   }
 
@@ -170,19 +180,22 @@ function namesOf({ subject, subjectAltName }: X509Certificate): string {
 export function provenTls(
   given: GivenTls,
   node: keyof typeof FATAL_DEFECTS,
-  log?: { write(level: 'warn', line: string): void },
+  log?: Log,
 ): RenewableTls {
-  const tls = new RenewableTls(given);
+  const tls = new RenewableTls(given, log);
   const defects = defectsOf(tls);
   const fatal = FATAL_DEFECTS[node].flatMap((kind) => defects.get(kind) ?? []);
   if (fatal.length > 0) throw new HoldfastError('invalid-argument', fatal.join('; '));
   // Without a CA and without peers, only clients verify the certificate, with their own CAs.
   if (node === 'single' && tls.ca === undefined) defects.delete('issuer');
-  const { ca = '' } = given;
-  for (const line of [damageIn('ca', ca), widenedTrust(ca), ...defects.values()]) {
+  warn(log, given.ca, defects.values());
+  return tls;
+}
+
+function warn(log: Log | undefined, ca: string = '', defects: Iterable<string>): void {
+  for (const line of [damageIn('ca', ca), ignoredIn('ca', ca), widenedTrust(ca), ...defects]) {
     if (line !== undefined) log?.write('warn', line);
   }
-  return tls;
 }
 
 /** Wraps TLS options in a `RenewableTls`, unless they already are one. */

@@ -1,4 +1,5 @@
 /** Finds the reasons for which peers and clients would reject a node's certificate. */
+import type { X509Certificate } from 'node:crypto';
 import { rootCertificates } from 'node:tls';
 import { oneLine } from '../../base/index.ts';
 import { dateNow } from '../../system/index.ts';
@@ -18,9 +19,12 @@ import {
  * - `expired`, `early`: the certificate is not valid now.
  * - `authority`: a CA above it has expired.
  * - `issuer`: its chain does not lead to a trusted CA.
- * - `server`, `client`: it is rejected in this role.
+ * - `server`, `client`: its usages forbid this role.
+ * - `rejected`: a peer with the same `ca` rejects it for another reason.
+ * - `unfinished`: the handshake ends before the certificate is verified.
  */
-export type DefectKind = 'expired' | 'early' | 'authority' | 'issuer' | TlsRole;
+export type DefectKind =
+  'expired' | 'early' | 'authority' | 'issuer' | TlsRole | 'rejected' | 'unfinished';
 
 const NEEDED_FOR = { server: 'accept connections', client: 'connect to its peers' } as const;
 
@@ -33,10 +37,24 @@ export function expiryOf(cert: string): string | undefined {
 /** Warns of an intermediate CA beside a foreign root. Up to 0.4.0, only the root was trusted. */
 export function widenedTrust(ca: string): string | undefined {
   const all = certificatesIn(ca);
-  const names = intermediateAnchors(all, 0).map(({ subject }) => subject);
+  const names = intermediateAnchors(all).map(({ subject }) => subject);
   if (names.length === 0 || !all.some((one) => one.checkIssued(one))) return undefined;
   const effect = 'without its root: that CA is trusted until it expires, so remove it if unwanted';
   return oneLine(`tls.ca has the intermediate CA (${names.join('; ')}) ${effect}`);
+}
+
+const isRoot = ({ subject, issuer }: X509Certificate): boolean => subject === issuer;
+const linksIn = (cert: string): number => certificatesIn(cert).filter((one) => !isRoot(one)).length;
+
+/**
+ * Whether the chain `next` seems to lack an intermediate CA, where only clients know the root: it
+ * is shorter than `present`, and ends at another issuer, which is no known root.
+ */
+export function losesLink(present: string, next: string): boolean {
+  if (linksIn(next) >= linksIn(present)) return false;
+  const roots = [...rootCertificates, ...certificatesIn(next).filter(isRoot)];
+  const end = missingIssuer(next, roots.join('\n'));
+  return end !== undefined && end !== missingIssuer(present, '');
 }
 
 /**
@@ -57,15 +75,9 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
   if (Date.parse(own.validFrom) > now) {
     defects.set('early', `tls.cert is not valid before ${own.validFrom}, or this clock is wrong`);
   }
-  if (roles.some((role) => errors[role] !== undefined)) {
-    const { at, authority } = firstExpiry(cert, ca)!;
-    if (authority !== undefined && at <= now) {
-      const when = new Date(at).toISOString();
-      defects.set(
-        'authority',
-        `tls.cert depends on the CA (${authority}), which expired at ${when}`,
-      );
-    }
+  if (errors === undefined || roles.some((role) => errors[role] !== undefined)) {
+    const expiredAuthority = expiredAuthorityOf(cert, ca ?? '', now);
+    if (expiredAuthority !== undefined) defects.set('authority', expiredAuthority);
     const issuer = missingIssuer(cert, ca ?? rootCertificates.join('\n'));
     if (issuer !== undefined) {
       const trusted = ca === undefined ? "the system's CAs" : 'tls.ca';
@@ -75,13 +87,30 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
   }
   const isExplained = defects.size > 0;
   for (const role of roles) {
-    const error = errors[role];
+    const error = errors?.[role];
     if (!permitsRole(own, role)) {
       const why = `which a node needs to ${NEEDED_FOR[role]}`;
       defects.set(role, `tls.cert lacks the extended key usage ${role}Auth, ${why}`);
     } else if (error !== undefined && !isExplained) {
-      defects.set(role, `tls.cert fails a handshake as a ${role}: ${oneLine(error.message)}`);
+      const kind = error.code === 'INVALID_PURPOSE' ? role : 'rejected';
+      defects.set(kind, `tls.cert fails a handshake as a ${role}: ${oneLine(error.message)}`);
     }
   }
+  if (errors === undefined) {
+    const { asymmetricKeyType: type, asymmetricKeyDetails: details } = own.publicKey;
+    const cause = `TLS may not support its type of key (${details?.namedCurve ?? type})`;
+    defects.set('unfinished', `tls.cert does not finish a handshake: ${cause}`);
+  }
   return defects;
+}
+
+/** OpenSSL prefers a CA in `ca`, even if it has expired and `cert` has a reissued copy. */
+function expiredAuthorityOf(cert: string, ca: string, now: number): string | undefined {
+  const [own, ...sent] = certificatesIn(cert);
+  const trusted = new Set(certificatesIn(ca).map(({ subject }) => subject));
+  const used = [own, ...sent.filter(({ subject }) => !trusted.has(subject))];
+  const { at, authority } = firstExpiry(used.join(''), ca)!;
+  if (authority === undefined || at > now) return undefined;
+  const when = new Date(at).toISOString();
+  return `tls.cert depends on the CA (${authority}), which expired at ${when}`;
 }

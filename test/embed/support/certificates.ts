@@ -21,10 +21,14 @@ interface Terms {
   readonly extensions?: string;
   /** RSA in place of an elliptic curve. */
   readonly rsaBits?: number;
+  /** P-256 by default. */
+  readonly curve?: string;
   /** An existing key, to reissue its certificate. */
   readonly key?: string;
   /** Ms since 1970; in a day by default. */
   readonly endsAt?: number;
+  /** Ms since 1970; now by default. */
+  readonly startsAt?: number;
 }
 
 const CONFIG = `[ca]
@@ -41,6 +45,8 @@ commonName = supplied
 [extensions]
 `;
 
+const stamp = (ms: number): string => new Date(ms).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');
+
 export async function certify(commonName: string, terms: Terms = {}): Promise<Certified> {
   const { by, isAuthority = by === undefined, endsAt = Date.now() + 86_400_000 } = terms;
   const cwd = await mkdtemp(join(tmpdir(), 'holdfast-certificate-'));
@@ -52,15 +58,15 @@ export async function certify(commonName: string, terms: Terms = {}): Promise<Ce
     const config = `${CONFIG}${constraints}\n${names}\n${terms.extensions ?? ''}\n`;
     const files = { config, index: '', 'by.pem': by?.cert ?? '', 'by.key': by?.key ?? '' };
     for (const [name, text] of Object.entries(files)) await writeFile(join(cwd, name), text);
-    const kind = terms.rsaBits ? `rsa:${terms.rsaBits}` : 'ec -pkeyopt ec_paramgen_curve:P-256';
+    const curve = `ec -pkeyopt ec_paramgen_curve:${terms.curve ?? 'P-256'}`;
+    const kind = terms.rsaBits ? `rsa:${terms.rsaBits}` : curve;
     if (terms.key) await writeFile(join(cwd, 'old.key'), terms.key);
     const newKey = terms.key ? '-new -key old.key -nodes' : `-newkey ${kind} -nodes`;
     await openssl(`req ${newKey} -subj /CN=${commonName} -keyout key -out request`);
     const signer = by === undefined ? '-selfsign -keyfile key' : '-cert by.pem -keyfile by.key';
-    const end = new Date(endsAt).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');
-    await openssl(
-      `ca -batch -notext -config config ${signer} -enddate ${end} -in request -out pem`,
-    );
+    const start = terms.startsAt ? ` -startdate ${stamp(terms.startsAt)}` : '';
+    const dates = `-enddate ${stamp(endsAt)}${start}`;
+    await openssl(`ca -batch -notext -config config ${signer} ${dates} -in request -out pem`);
     const chain = by?.isRoot === false ? by.cert : '';
     const cert = (await readFile(join(cwd, 'pem'), 'utf8')) + chain;
     return { key: await readFile(join(cwd, 'key'), 'utf8'), cert, isRoot: by === undefined };

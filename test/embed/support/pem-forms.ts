@@ -52,6 +52,12 @@ export const CARRIERS: Readonly<Record<string, Change>> = {
   'secret of cert-manager': (text) => Buffer.from(text).toString('base64'),
 };
 
+/** Whether the carrier joins a layout's text to a BEGIN line, where it may disable the block. */
+export function isAmbiguous(layout: string, carrier: string): boolean {
+  const losesNewlines = ['echo without quotes', 'newlines removed'].includes(carrier);
+  return losesNewlines && ['openssl pkcs12', 'comments'].includes(layout);
+}
+
 /** A key in PKCS #8, and in the traditional form of its algorithm: each in PEM and in DER. */
 export function keyForms(pem: string): (string | Buffer)[] {
   const key = createPrivateKey(pem);
