@@ -68,7 +68,7 @@ of the old one cannot join, and without sessions and locks. The old directory is
 DIRECTORY.before-recovery. Then start this node, and let the others join with empty directories.
 If the command is interrupted, repeat it.
 
-A mount point, or a directory whose parent cannot be written, keeps the old store inside it, as
+On Windows, in a mount point, or if the parent cannot be written, the old store is kept inside, as
 holdfast.before-recovery. Without a writable parent, the backup is there too: holdfast.rescued.hfb.
 
 Replicas keep running instead: give --discover in place of --data, and with TLS their own
