@@ -33,7 +33,7 @@ export function withSimulationOptions(command: Command): Command {
     .option('--clients <number>', 'number of clients (by default the seed decides)')
     .option(
       '--workload <name>',
-      `${Object.keys(simulatedWorkloads).join(', ')}; all: the seed decides`,
+      `${Object.keys(simulatedWorkloads).join(', ')}; all: the seed chooses several`,
       ALL,
     )
     .option(

@@ -3,6 +3,7 @@
  * of them, in addition to the faults that every run may have.
  */
 import { RandomSource, randomFor } from '../simulation/random.ts';
+import { isDue } from '../simulation/rotation.ts';
 
 /** For each name, the share of the seeds that have it. */
 const SHARES = {
@@ -66,6 +67,12 @@ export const EXTRAS = Object.keys(SHARES) as readonly Extra[];
  * --extras`). Remove a name once the nodes are fixed.
  */
 const KNOWN_FAILING: ReadonlySet<Extra> = new Set<Extra>();
+
+/** The extras of a seed that also chooses its workloads: each comes up at regular intervals. */
+export function rotatedExtras(seed: number): readonly Extra[] {
+  const due = EXTRAS.filter((extra) => isDue(seed, extra, Math.floor(1 / SHARES[extra])));
+  return due.filter((extra) => !KNOWN_FAILING.has(extra));
+}
 
 /**
  * Draws the extras of a seed. One random number is drawn per extra, so that appending an extra does

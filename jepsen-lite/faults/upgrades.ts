@@ -8,6 +8,8 @@ export interface UpgradeTargets {
   readonly nodes: readonly string[];
   readonly faultsMs: number;
   readonly electionTimeoutMs: number;
+  /** Whether all nodes get the new release, and let the cluster level rise. */
+  readonly mustFinish?: boolean;
 }
 
 /** The share of runs in which nodes hold back the cluster level until an operator raises it. */
@@ -25,10 +27,10 @@ const RAISES = 4;
 
 /** Upgrades all nodes, spread over a part of the run. */
 export function drawUpgrades(dice: RandomSource, targets: UpgradeTargets): Fault[] {
-  const { nodes, faultsMs, electionTimeoutMs } = targets;
-  const holdsLevel = dice.chance(HELD);
+  const { nodes, faultsMs, electionTimeoutMs, mustFinish = false } = targets;
+  const holdsLevel = dice.chance(HELD) && !mustFinish;
   const order = dice.shuffled(nodes);
-  const upgraded = dice.chance(UNFINISHED) ? order.slice(1) : order;
+  const upgraded = dice.chance(UNFINISHED) && !mustFinish ? order.slice(1) : order;
   const last = { newestLevel: NEWEST_LEVEL, holdsLevel };
   // A node that will be downgraded holds back the cluster level. Otherwise the level could rise
   // beyond what the older release supports.

@@ -46,7 +46,7 @@ async function run(seed: number): Promise<FromTrial> {
   return {
     type: 'ran',
     seed,
-    workload: schedule.configuration.workload,
+    workload: record.workload.name,
     nodes: schedule.configuration.nodes,
     faults: record.faults.length,
     operations: record.history.length,

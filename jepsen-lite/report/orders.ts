@@ -12,9 +12,10 @@ export function drawnOrders({ results, history, initial }: RunRecord): DrawnOrde
   const positions = new Map<Operation, number>(history.map((operation, i) => [operation, i]));
   const drawn: DrawnOrder[] = [];
   const options = { timeLimitMs: TIME_LIMIT_MS, initial };
-  for (const { checker } of results) {
+  for (const { checker, processes } of results) {
     const finder = Object.hasOwn(checkers, checker) ? checkers[checker] : undefined;
-    const orders = finder?.orders?.(history, options) ?? [];
+    const checked = history.filter(({ process }) => processes?.includes(process) !== false);
+    const orders = finder?.orders?.(checked, options) ?? [];
     for (const { part, order, end, stuck } of orders) {
       drawn.push({
         checker,

@@ -3,17 +3,28 @@ import { FIRST_LEVEL, levelFor, NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { NodeSettings } from '../../src/node/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
-import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
+import { drawExtras, REPEATS, rotatedExtras, type Extra } from '../faults/extras.ts';
 import { MAX_RATE_DRIFT } from '../faults/draw-faults.ts';
 import { onlyKinds, SIMULATED_GROUPS, type SimulatedGroup } from '../faults/simulated-groups.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { RandomSource, randomFor } from './random.ts';
+import { turnOf } from './rotation.ts';
+import {
+  drawWorkloads,
+  MIXED_WORKLOAD,
+  NEED_NEWEST,
+  type Upgrade,
+  type WorkloadShare,
+} from './workload-mix.ts';
 
 /**
  * The parameters of one run. They are plain JSON, so that records and replay files can store them.
  */
 export interface Configuration {
+  /** The name of the workload, or `mixed` if `mix` lists the workloads. */
   readonly workload: string;
+  /** The workloads that share the cluster. A client that none of them lists makes no calls. */
+  readonly mix?: readonly WorkloadShare[] | undefined;
   /** The number of initial members. */
   readonly nodes: number;
   readonly clients: number;
@@ -79,10 +90,16 @@ export interface RunOverrides {
 /**
  * Returns the number of the client that makes a workload's final calls. The lower numbers belong to
  * the workload's clients, to one client that probes the healed quorum, and to one client pinned to
- * each initial member.
+ * each initial member. Further workloads of the run get the numbers that follow.
  */
 export function lastClient({ clients, nodes }: Configuration): number {
   return clients + 1 + nodes;
+}
+
+/** The workloads of a run, whether it has one or several. */
+export function sharesOf(configuration: Configuration): readonly WorkloadShare[] {
+  const { workload, mix, clients, pace } = configuration;
+  return mix ?? [{ workload, clients: Array.from({ length: clients }, (_, i) => i), pace }];
 }
 
 const DEFAULT_FAULTS_MS = 30_000;
@@ -94,56 +111,28 @@ const BASE_TIMEOUT_MS = 150;
 const SLOWNESS = [1, 2, 4, 8];
 /** The slowness factors for workloads that rely on fixed durations, which are not scaled. */
 const TIMED_SLOWNESS = [1, 2];
+/** Most runs with several workloads have one of those, and the fastest cluster costs the most. */
+const SHARED_TIMED_SLOWNESS = [1, 2, 2, 2];
 
 /** The share of clusters in which some or all initial members run the first release. */
-const MIXED = 0.48;
+const WITH_OLDER = 0.48;
 const ALL_OLDER = 0.6;
+/** These take turns in runs whose workloads the seed chooses. */
+const UPGRADES: readonly (Upgrade | undefined)[] = ['any', 'finished', undefined];
 
-/**
- * The name of the `levels` workload. It is drawn separately, and more often for clusters with older
- * nodes, since it matters most while the cluster level rises.
- */
-const LEVELS = 'levels';
-const OF_LEVELS = { mixed: 0.25, other: 0.03 };
-/**
- * A group of workloads, and the share of seeds that run one of them. `dice` names a separate random
- * generator, so that other seeds keep their workloads.
- */
-const LATER = { names: ['commands', 'own-keys'], share: 0.12, dice: 'later workloads' };
-/** The workloads for state machines beside the registry, drawn with their own generator. */
-const MACHINES = {
-  names: ['machine-counters', 'machine-bank', 'machine-timers'],
-  share: 0.12,
-  dice: 'workloads with machines',
-};
-/** The access control workload, drawn with its own generator. */
-const RIGHTS = { names: ['rights'], share: 0.06, dice: 'workloads with rights' };
-/**
- * The etcd workloads, drawn with their own generator. They need the newest cluster level, so they
- * never run with older nodes.
- */
-const ETCD = { names: ['etcd', 'etcd-lock'], share: 0.08, dice: 'workloads with etcd' };
-/**
- * The `outcomes` workload, drawn with its own generator. Its batches and owners need the newest
- * cluster level, so it never runs with older nodes.
- */
-const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcomes' };
-/**
- * A workload from the general draw that older releases do not survive, so it never runs with older
- * nodes.
- */
-const EXTREMES = 'extremes';
-
-/**
- * Workloads that run only on request. Drawing them would change the workloads of existing seeds.
- * They never run with older nodes.
- */
-const ON_REQUEST = ['etcd-watch', 'holds', 'jobs'];
-
-/**
- * A workload from the general draw. Its older nodes run the first release that has state machines.
- */
+/** The older nodes of this workload run the first release that has state machines. */
 const JOBS = 'machine-jobs';
+/** The workloads that need state machines or permissions, which the first release lacks. */
+const NEED_LATER = ['machine-counters', 'machine-bank', 'machine-timers', JOBS, 'rights'];
+
+/** The fewest clients of a workload. */
+const FEWEST_CLIENTS = 2;
+/** How many of a run's workloads are at work at the same time. */
+const AT_ONCE = 2;
+/** Without a limit, the few runs with a fast and healthy cluster would take most of the time. */
+const CALLS_PER_SECOND = [12, 100] as const;
+/** A workload that shares the run has less time, so its pauses are shorter. */
+const SLOWEST_PACE = { alone: 8, shared: 2 };
 
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];
 
@@ -152,55 +141,78 @@ const LARGE_CHUNK_BYTES = 262_144;
 const SHORT_LOG_ENTRIES = 60;
 const LONG_LOG_ENTRIES = 100_000;
 
+/** The workloads of a run, and the faults and releases that go with them. */
+interface Cast {
+  readonly names: readonly string[];
+  readonly extras: readonly Extra[];
+  /** Whether some initial members run an older release. */
+  readonly hasOlder: boolean;
+}
+
 /**
- * Returns the workloads of the general draw: those that are expected to pass, and are not drawn
- * separately.
+ * Whether the faults allow nodes of the first release. Those bootstrap by other rules, and exchange
+ * neither their timing settings nor the members that they know.
  */
-function drawable(): string[] {
-  const groups = [LATER, MACHINES, RIGHTS, ETCD, OUTCOMES];
-  const apart = new Set([LEVELS, ...ON_REQUEST, ...groups.flatMap(({ names }) => names)]);
-  const others = Object.keys(workloads).filter((name) => !apart.has(name));
-  return others.filter((name) => workloads[name]!().mustFail === undefined);
+function allowsOlder(extras: readonly Extra[], hasAllFaults: boolean): boolean {
+  return hasAllFaults && !APART_FROM_FIRST.some((extra) => extras.includes(extra));
 }
 
-function drawLater(
+/** The cast of a run whose workloads the seed chooses. */
+function drawnCast(seed: number, overrides: RunOverrides, hasAllFaults: boolean): Cast {
+  const extras = overrides.extras ?? (hasAllFaults ? rotatedExtras(seed) : []);
+  const mayBeOlder = allowsOlder(extras, hasAllFaults);
+  const upgrade = mayBeOlder ? UPGRADES[turnOf(seed, 'upgrades', UPGRADES.length)] : undefined;
+  const most = Math.max(1, Math.floor((overrides.clients ?? Infinity) / FEWEST_CLIENTS));
+  const names = drawWorkloads(seed, upgrade).slice(0, most);
+  const hasOlder = upgrade !== undefined && !names.some((name) => NEED_NEWEST.includes(name));
+  return { names, extras, hasOlder };
+}
+
+/** The cast of a run whose workload the caller has named. */
+function namedCast(
   seed: number,
-  { names, share, dice: purpose }: typeof LATER,
-): string | undefined {
-  const dice = new RandomSource(randomFor(seed, purpose));
-  return dice.chance(share) ? dice.pick(names) : undefined;
-}
-
-/** The seed's workload from the groups that are drawn separately, if it has one. */
-function laterWorkloadOf(seed: number, isMixed: boolean): string | undefined {
-  return (
-    drawLater(seed, RIGHTS) ??
-    drawLater(seed, MACHINES) ??
-    drawLater(seed, LATER) ??
-    (isMixed ? undefined : (drawLater(seed, ETCD) ?? drawLater(seed, OUTCOMES)))
-  );
+  { workload, own, extras: chosen }: RunOverrides & { readonly workload: string },
+  { hasAllFaults, wantsOlder }: { readonly hasAllFaults: boolean; readonly wantsOlder: boolean },
+): Cast {
+  const extras = chosen ?? (hasAllFaults ? extrasOf(seed, workload, own) : []);
+  // Older releases lack machines and permissions, so half of the runs that use them have no older
+  // node.
+  const releases = new RandomSource(randomFor(seed, 'releases with machines'));
+  const isNew =
+    own?.hasRegistry === true ||
+    NEED_NEWEST.includes(workload) ||
+    (NEED_LATER.includes(workload) && releases.chance(0.5));
+  const hasOlder = wantsOlder && allowsOlder(extras, hasAllFaults) && !isNew;
+  return { names: [workload], extras, hasOlder };
 }
 
 export function drawConfiguration(seed: number, overrides: RunOverrides = {}): Configuration {
-  const { own } = overrides;
+  const { own, workload } = overrides;
   const dice = new RandomSource(randomFor(seed, 'configuration'));
   const nodes = overrides.nodes ?? dice.pick([1, 3, 3, 3, 3, 5, 5]);
   const ofLevels = new RandomSource(randomFor(seed, 'levels'));
-  const isMixed = ofLevels.chance(MIXED);
-  const isOfLevels = ofLevels.chance(isMixed ? OF_LEVELS.mixed : OF_LEVELS.other);
-  const anyWorkload = dice.pick(drawable());
-  const drawnWorkload = isOfLevels ? LEVELS : (laterWorkloadOf(seed, isMixed) ?? anyWorkload);
-  const drawnClients = 2 + dice.below(4);
-  const workload = overrides.workload ?? drawnWorkload;
-  const clients = overrides.clients ?? drawnClients;
-  const trustsClocks = workloads[workload]?.().trustsClocks === true;
-  const slowness = dice.pick(trustsClocks ? TIMED_SLOWNESS : SLOWNESS);
+  const wantsOlder = ofLevels.chance(WITH_OLDER);
+  // Skip a number of each, so that the seeds in users' tests keep their configurations.
+  ofLevels.random();
+  dice.random();
+  const isOwn = own?.hasRegistry === true;
+  const faultGroups = overrides.faults ?? (isOwn ? SIMULATED_GROUPS : undefined);
+  const hasAllFaults = onlyKinds(faultGroups) === undefined;
+  const { names, extras, hasOlder } =
+    workload === undefined
+      ? drawnCast(seed, overrides, hasAllFaults)
+      : namedCast(seed, { ...overrides, workload }, { hasAllFaults, wantsOlder });
+  const counts = drawClientCounts(dice, names.length, overrides.clients);
+  const clients = counts.reduce((sum, count) => sum + count);
+  const trustsClocks = names.some(needsGoodClocks);
+  const timed = names.length > 1 ? SHARED_TIMED_SLOWNESS : TIMED_SLOWNESS;
+  const slowness = dice.pick(trustsClocks ? timed : SLOWNESS);
   const settings = drawSettings(dice, slowness);
   const maxLatencyMs = slowness * dice.magnitude(0.3, 12);
   const drift = !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : MAX_RATE_DRIFT;
   const clocksApart = own?.trustsClocks === true ? MAX_RATE_DRIFT : drift;
   const drawn = {
-    workload,
+    workload: names.length > 1 ? MIXED_WORKLOAD : names[0]!,
     nodes,
     clients,
     pinnedClients: Array.from({ length: clients }, () => dice.chance(0.4)),
@@ -213,39 +225,63 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     },
     network: { minLatencyMs: maxLatencyMs * dice.between(0.1, 0.9), maxLatencyMs },
     disks: Array.from({ length: nodes }, () => drawDisk(dice, slowness)),
-    // Jobs have fixed delays, and would seldom overlap if the workload's pauses were long.
-    pace: trustsClocks || workload === JOBS ? 1 : slowness * dice.magnitude(0.15, 8),
+    pace: names.length > 1 ? 1 : drawPace(dice, names[0]!, slowness, SLOWEST_PACE.alone),
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
-  const isOwn = own?.hasRegistry === true;
-  const faultGroups = overrides.faults ?? (isOwn ? SIMULATED_GROUPS : undefined);
-  const hasAllFaults = onlyKinds(faultGroups) === undefined;
-  const extras = overrides.extras ?? (hasAllFaults ? extrasOf(seed, workload, own) : []);
-  // These extras exclude nodes of the first release, which bootstrap by other rules, and exchange
-  // neither their timing settings nor the members that they know.
-  const mayBeMixed = hasAllFaults && !APART_FROM_FIRST.some((extra) => extras.includes(extra));
-  const hasMachines = isOwn || [...MACHINES.names, JOBS].includes(workload);
-  const hasRights = RIGHTS.names.includes(workload);
-  // Older releases lack machines and permissions, so half of the runs that use them have no older
-  // node.
-  const releases = new RandomSource(randomFor(seed, 'releases with machines'));
-  const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ...ON_REQUEST].includes(
-    workload,
-  );
-  const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   drawn.settings = withExtras(settings, extras);
-  if (hasMachines || hasRights || needsNewest) {
+  if (isOwn || names.some((name) => NEED_LATER.includes(name) || NEED_NEWEST.includes(name))) {
     // Raise the cluster level soon. Otherwise a cluster that bootstraps under faults reaches the
     // workload's level only after the run.
     drawn.settings = { ...drawn.settings, levelDelayMs: 2 * (settings.electionTimeoutMs ?? 0) };
   }
   return {
     ...drawn,
-    ...(isMixed && mayBeMixed && !isNew && drawLevels(ofLevels, drawn)),
+    ...(names.length > 1 && { mix: drawMix(dice, names, counts, slowness, drawn.faultsMs) }),
+    ...(hasOlder && drawLevels(ofLevels, drawn, names.includes(JOBS))),
     ...(extras.length > 0 && { extras }),
     ...(faultGroups !== undefined && { faultGroups }),
     ...(own !== undefined && { pace: 1, trustsClocks: own.trustsClocks }),
   };
+}
+
+function needsGoodClocks(name: string): boolean {
+  return workloads[name]?.().trustsClocks === true;
+}
+
+/** The number of clients of each workload. A `total` is divided evenly. */
+function drawClientCounts(dice: RandomSource, size: number, total: number | undefined): number[] {
+  return Array.from({ length: size }, (_, i) => {
+    const drawn = FEWEST_CLIENTS + dice.below(4);
+    return total === undefined ? drawn : Math.ceil((total - i) / size);
+  });
+}
+
+function drawPace(dice: RandomSource, name: string, slowness: number, slowest: number): number {
+  // Jobs have fixed delays, and would seldom overlap if the workload's pauses were long.
+  return needsGoodClocks(name) || name === JOBS ? 1 : slowness * dice.magnitude(0.15, slowest);
+}
+
+/**
+ * Gives each workload a part of the time, so that a run costs about the same however many it has.
+ * The parts overlap, and the last one lasts until everything is healed.
+ */
+function drawMix(
+  dice: RandomSource,
+  names: readonly string[],
+  counts: readonly number[],
+  slowness: number,
+  faultsMs: number,
+): WorkloadShare[] {
+  const stepMs = faultsMs / (names.length + AT_ONCE - 1);
+  let next = 0;
+  return names.map((workload, i) => ({
+    workload,
+    clients: Array.from({ length: counts[i]! }, () => next++),
+    pace: drawPace(dice, workload, slowness, SLOWEST_PACE.shared),
+    callsPerSecond: Math.round(dice.magnitude(...CALLS_PER_SECOND)),
+    atMs: Math.round(i * stepMs),
+    ...(i < names.length - 1 && { untilMs: Math.round((i + AT_ONCE) * stepMs) }),
+  }));
 }
 
 /** The extras of the seed that suit the workload. */
@@ -281,9 +317,10 @@ function withExtras(drawn: Partial<NodeSettings>, extras: readonly Extra[]): Par
  */
 function drawLevels(
   dice: RandomSource,
-  { nodes, settings, workload }: Pick<Configuration, 'nodes' | 'settings' | 'workload'>,
+  { nodes, settings }: Pick<Configuration, 'nodes' | 'settings'>,
+  needsMachines: boolean,
 ): Partial<Configuration> {
-  const olderLevel = workload === JOBS ? levelFor('hostedMachines') : FIRST_LEVEL;
+  const olderLevel = needsMachines ? levelFor('hostedMachines') : FIRST_LEVEL;
   const isOlder = Array.from({ length: nodes }, () => dice.chance(0.5));
   isOlder[dice.below(nodes)] = true;
   const areAllOlder = dice.chance(ALL_OLDER);

@@ -24,9 +24,10 @@ import { onlyKinds } from '../faults/simulated-groups.ts';
 import { drawUpgrades } from '../faults/upgrades.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { nodeName } from './cluster.ts';
-import type { Configuration } from './configuration.ts';
+import { sharesOf, type Configuration } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import { RandomSource, randomFor } from './random.ts';
+import type { WorkloadShare } from './workload-mix.ts';
 
 /**
  * The share of runs with extras that have no other faults, which could hide the effects of the
@@ -36,8 +37,14 @@ const EXTRAS_ALONE = 0.5;
 /** How often the faults of chosen groups are drawn, if a draw has none. */
 const MAX_DRAWS = 20;
 
-export function faultsOf(seed: number, configuration: Configuration, workload: Workload): Fault[] {
-  const { clients, faultsMs, settings, newestLevels = [], extras = [] } = configuration;
+export function faultsOf(
+  seed: number,
+  configuration: Configuration,
+  workload: Pick<Workload, 'trustsClocks' | 'machines'>,
+): Fault[] {
+  const { faultsMs, settings, newestLevels = [] } = configuration;
+  const shares = sharesOf(configuration);
+  const clients = Math.max(...shares.map((share) => share.clients.length));
   const nodes = Array.from({ length: configuration.nodes }, (_, i) => nodeName(i));
   const { electionTimeoutMs = 1_000 } = settings;
   const clocksMayPart = (configuration.trustsClocks ?? workload.trustsClocks) !== true;
@@ -46,8 +53,22 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   const faults = drawGroups(random, configuration, targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
-    faults.push(...drawUpgrades(random('upgrades'), { nodes: older, faultsMs, electionTimeoutMs }));
+    const mustFinish = configuration.mix !== undefined && workload.machines !== undefined;
+    const upgraded = { nodes: older, faultsMs, electionTimeoutMs, mustFinish };
+    faults.push(...drawUpgrades(random('upgrades'), upgraded));
   }
+  faults.push(...drawOfExtras(random, configuration, targets));
+  const all = configuration.mix === undefined ? faults : faults.flatMap(forEach(shares));
+  return all.toSorted((a, b) => a.atMs - b.atMs);
+}
+
+function drawOfExtras(
+  random: (purpose: string) => RandomSource,
+  { settings, extras = [] }: Configuration,
+  targets: FaultTargets,
+): Fault[] {
+  const { electionTimeoutMs } = targets;
+  const faults: Fault[] = [];
   if (extras.includes('founding')) {
     faults.push(...drawBootstrapFaults(random('founding'), targets));
   }
@@ -101,7 +122,18 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
     const initial = { electionTimeoutMs, heartbeatMs, tickMs };
     faults.push(...drawSettingChanges(random('settings'), targets, initial));
   }
-  return faults.toSorted((a, b) => a.atMs - b.atMs);
+  return faults;
+}
+
+/** Lets a client's fault hit one client of each workload, so that none meets fewer faults. */
+function forEach(shares: readonly WorkloadShare[]): (fault: Fault) => readonly Fault[] {
+  const targetsOf = (drawn: number): number[] =>
+    shares.flatMap(({ clients }) => clients[drawn % clients.length] ?? []);
+  return (fault) => {
+    if ('client' in fault) return targetsOf(fault.client).map((client) => ({ ...fault, client }));
+    if (fault.type !== 'clockLeap' || typeof fault.machine !== 'number') return [fault];
+    return targetsOf(fault.machine).map((machine) => ({ ...fault, machine }));
+  };
 }
 
 /** The faults of the run's groups, without those of its extras. */

@@ -11,6 +11,7 @@ import type {
   LoginContext,
   TokenLogin,
 } from '../workloads/workload.ts';
+import type { CallRate } from './call-rate.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
@@ -77,6 +78,8 @@ export class Recorder extends OperationRecorder {
 
 export interface ContextParts {
   readonly recorder: Recorder;
+  /** Receives the client's operations. */
+  readonly history: OperationRecorder;
   readonly registry: RegistryClient;
   readonly calls: NodeCalls;
   readonly incarnation: SimulatedProcess;
@@ -90,6 +93,9 @@ export interface ContextParts {
   readonly timeoutMs: number;
   /** The factor by which a workload's pauses are multiplied. */
   readonly pace: number;
+  /** Absent if the client may call as often as it likes. */
+  readonly rate?: CallRate | undefined;
+  readonly sharesCluster?: boolean;
   /** Lets the client's machine fall asleep now, for this long. */
   readonly fallAsleep: (ms: number) => void;
   /** Called when the workload begins a pause. */
@@ -108,6 +114,7 @@ export class RecordingContext implements LoginContext, ProgramContext {
   readonly calls: NodeCalls;
   readonly etcd: EtcdCalls;
   readonly node: string;
+  readonly sharesCluster: boolean;
   readonly random: () => number;
   readonly stopped: () => boolean;
   readonly #parts: ContextParts;
@@ -123,6 +130,7 @@ export class RecordingContext implements LoginContext, ProgramContext {
     this.connections = parts.connections;
     this.programs = parts.programs;
     this.node = parts.node;
+    this.sharesCluster = parts.sharesCluster === true;
     const { calls, node, initialMembers, timeoutMs } = parts;
     this.etcd = new EtcdClient(() => initialMembers, initialMembers.indexOf(node), {
       ask: (id, name, request) => calls.callEtcd(id, name, request, timeoutMs),
@@ -130,7 +138,7 @@ export class RecordingContext implements LoginContext, ProgramContext {
     });
     this.random = parts.randomBy(() => this.#calls);
     this.stopped = parts.stopped;
-    this.#record = new ClientRecord(parts.recorder, parts.node);
+    this.#record = new ClientRecord(parts.history, parts.node);
   }
 
   machine<Calls>(definition: NamedMachine<Calls>): Calls {
@@ -143,8 +151,11 @@ export class RecordingContext implements LoginContext, ProgramContext {
   }
 
   pause(ms: number): Promise<void> {
-    this.#parts.onPause(ms * this.#parts.pace);
-    return this.#pause(ms * this.#parts.pace);
+    const { pace, rate, onPause } = this.#parts;
+    // A pause of 0 only lets overdue timers fire.
+    const pauseMs = ms > 0 && rate !== undefined ? Math.max(ms * pace, rate.delayMs) : ms * pace;
+    onPause(pauseMs);
+    return this.#pause(pauseMs);
   }
 
   sleep(ms: number): Promise<void> {
@@ -173,6 +184,7 @@ export class RecordingContext implements LoginContext, ProgramContext {
     }
     if (notBefore > recorder.world.now) await this.#pause(notBefore - recorder.world.now);
     this.#checkTimePasses();
+    this.#parts.rate?.called();
     recorder.scheduled.push({ client, number, atMs: recorder.world.now });
     return await this.#record.invoke(f, what, call, output);
   }

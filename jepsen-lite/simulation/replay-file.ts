@@ -153,6 +153,19 @@ const latencies = { minLatencyMs: ms, maxLatencyMs: ms };
 
 const drawnFields = z.looseObject({
   workload: z.string(),
+  mix: z
+    .array(
+      z.object({
+        workload: z.string(),
+        clients: z.array(z.int().min(0)),
+        pace: z.number().positive(),
+        atMs: ms.optional(),
+        untilMs: ms.optional(),
+        callsPerSecond: z.number().positive().optional(),
+      }),
+    )
+    .min(1)
+    .optional(),
   nodes: z.int().min(1).max(9),
   clients: z.int().min(0).max(100),
   pinnedClients: z.array(z.boolean()),

@@ -1,7 +1,7 @@
 /** Checks that a replay file names only nodes and clients that the run has. */
 import { LEADER, type Fault } from '../faults/fault.ts';
 import { nodeName } from './cluster.ts';
-import { lastClient, type Configuration } from './configuration.ts';
+import { lastClient, sharesOf, type Configuration } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import type { WholeSchedule } from './run.ts';
 
@@ -21,9 +21,21 @@ export function absentName(schedule: WholeSchedule): AbsentName | undefined {
   }
   const { clients } = configuration;
   const last = lastClient(configuration);
-  const i = operations.findIndex(({ client }) => client >= clients && client !== last);
+  const shares = sharesOf(configuration);
+  const listed = new Set<number>();
+  for (const [at, share] of shares.entries()) {
+    const path = ['configuration', 'mix', at, 'clients'];
+    for (const client of share.clients) {
+      if (client >= clients) return { path, rule: noClient(client, clients) };
+      if (listed.has(client)) return { path, rule: `client ${client} is listed twice` };
+      listed.add(client);
+    }
+  }
+  const lasts = shares.map((_, at) => last + at);
+  const i = operations.findIndex(({ client }) => client >= clients && !lasts.includes(client));
   if (i < 0) return undefined;
-  const text = `${noClient(operations[i]!.client, clients)}, and ${last} for the last calls`;
+  const known = noClient(operations[i]!.client, clients);
+  const text = `${known}, and ${lasts.join(', ')} for the last calls`;
   return { path: ['operations', i, 'client'], rule: text };
 }
 

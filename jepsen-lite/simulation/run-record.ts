@@ -132,11 +132,21 @@ export interface Restore {
   readonly atMs: number;
 }
 
+/** Stands between the names of the workloads that share a run. */
+export const NAME_SEPARATOR = '+';
+
+/** Marks a text as being about one of the workloads that share a run. */
+export function ofWorkload(name: string, text: string): string {
+  return `workload ${name}: ${text}`;
+}
+
 /** The verdict of one checker. */
 export interface CheckResult {
   readonly checker: string;
   readonly promise: string;
   readonly verdict: Verdict;
+  /** The processes whose operations were checked; absent if all were. */
+  readonly processes?: readonly number[];
 }
 
 /** The reason why a run failed; the first one that was found. */

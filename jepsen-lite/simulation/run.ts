@@ -4,7 +4,6 @@
  */
 import type { Fault } from '../faults/fault.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
-import { evaluate } from '../workloads/evaluate.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/workload.ts';
 import { ClientNetwork, type SimulatedClient } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
@@ -26,6 +25,15 @@ import type { ContextParts, ScheduledOperation } from './recorder.ts';
 import type { UseRestored } from './restores.ts';
 import { RUN_RECORD_VERSION } from './run-record.ts';
 import type { CheckResult, Phase, Restore, RunRecord } from './run-record.ts';
+import {
+  evaluateAll,
+  partsOf,
+  situationsOf,
+  titleOf,
+  recordedIn,
+  workloadsOf,
+  type RecordedWorkload,
+} from './run-workloads.ts';
 import { trySlowRead } from './slow-read-trial.ts';
 import { checkNoStuckCalls } from './stuck-calls.ts';
 
@@ -80,7 +88,7 @@ export async function runSimulation(options: SimulationOptions): Promise<Simulat
 
 class SimulationRun {
   readonly #schedule: Required<Omit<Schedule, 'operations'>>;
-  readonly #workload: Workload;
+  readonly #workloads: readonly RecordedWorkload[];
   readonly #cluster: SimulatedCluster;
   readonly #clients: ClientNetwork;
   readonly #operator: Operator;
@@ -90,33 +98,41 @@ class SimulationRun {
   readonly #recorder: Recorder;
   readonly #afterWorkload: ClusterParts['afterWorkload'];
   readonly #phases: Phase[] = [];
-  readonly #contexts: WorkloadContext[] = [];
+  /** By the number of the client; a client without a workload has none. */
+  readonly #contexts = new Map<number, WorkloadContext>();
   /** Absent for the built-in workloads, whose pauses are short. */
   readonly #ownPauses: OwnPauses | undefined;
-  #clientsDone = 0;
+  #clientsAtWork: number;
   #restored = 0;
   #stopped = false;
+  #faultsFromMs = Infinity;
 
   constructor(options: SimulationOptions) {
     const { seed } = options;
     const configuration = options.configuration ?? drawConfiguration(seed, options.overrides);
-    const create = options.workload ?? simulatedWorkloads[configuration.workload];
-    if (create === undefined) throw new RangeError(`no workload ${configuration.workload}`);
-    this.#workload = create();
-    this.#ownPauses = configuration.workload in simulatedWorkloads ? undefined : new OwnPauses();
+    const workloads = workloadsOf(configuration, options.workload);
+    const all = workloads.map(({ workload }) => workload);
+    const trustsClocks = all.some((workload) => workload.trustsClocks === true);
+    const isBuiltIn =
+      configuration.mix !== undefined || configuration.workload in simulatedWorkloads;
+    this.#ownPauses = isBuiltIn ? undefined : new OwnPauses();
+    this.#clientsAtWork = workloads.flatMap(({ clients }) => clients).length;
+    const needs = partsOf(all);
     this.#schedule = {
       seed,
       configuration,
-      faults: options.faults ?? faultsOf(seed, configuration, this.#workload),
+      faults:
+        options.faults ??
+        faultsOf(seed, configuration, {
+          trustsClocks,
+          ...(needs.machines && { machines: needs.machines }),
+        }),
     };
-    const { application, machines, program } = this.#workload;
-    const parts = { application, machines, program, ...options.parts };
+    const parts = { ...needs, ...options.parts };
     this.#afterWorkload = parts.afterWorkload;
     this.#cluster = new SimulatedCluster(seed, configuration, parts);
     this.#cluster.violations.endsAtMs = options.endsAtMs ?? Infinity;
-    if (this.#workload.trustsClocks === true) {
-      this.#cluster.acknowledgements.freshReads.add('lease');
-    }
+    if (trustsClocks) this.#cluster.acknowledgements.freshReads.add('lease');
     const pausesHolders = this.#schedule.faults.some(({ type }) => type === 'holderPause');
     const holderPauses = pausesHolders ? new HolderPauses(this.#cluster) : undefined;
     this.#clients = new ClientNetwork(this.#cluster, holderPauses);
@@ -137,6 +153,7 @@ class SimulationRun {
     );
     this.#recorder = new Recorder(this.#cluster.world, options.operations);
     this.#recorder.onUnknown = () => this.#cluster.sometimes.met('unknownOutcome');
+    this.#workloads = workloads.map((one) => recordedIn(this.#recorder, one));
   }
 
   get #timeoutMs(): number {
@@ -146,15 +163,19 @@ class SimulationRun {
   async run(): Promise<SimulationResult> {
     const begunAt = performance.now();
     const { violations } = this.#cluster;
-    const { faultsMs, clients } = this.#schedule.configuration;
+    const { faultsMs } = this.#schedule.configuration;
     this.#recordNodes();
     const hasBootstrapFaults = this.#schedule.configuration.extras?.includes('founding') === true;
     if (hasBootstrapFaults) this.#startAll();
     else await this.#phase('setup', () => this.#setUp());
     const healing = new Healing(this.#cluster, this.#clients, this.#operator);
     await this.#phase('safety', async () => {
-      if (hasBootstrapFaults) void this.#beginWithSetup();
-      else for (let client = 0; client < clients; client++) this.#begin(client);
+      this.#faultsFromMs = this.#cluster.world.now;
+      if (hasBootstrapFaults) this.#addClients();
+      for (const one of this.#workloads) {
+        if (hasBootstrapFaults) void this.#beginWithSetup(one);
+        else this.#begin(one);
+      }
       this.#injector.begin(this.#schedule.faults);
       this.#programs.areActive = true;
       await this.#cluster.world.runUntil(this.#cluster.world.now + faultsMs, this.#isOver);
@@ -167,7 +188,7 @@ class SimulationRun {
       this.#injector.healed();
       this.#neighbour?.heal();
       const isDone = (): boolean => this.#neighbour?.isDone !== false;
-      await healing.healAll(() => this.#clientsDone === clients && isDone(), this.#ownPauses);
+      await healing.healAll(() => this.#clientsAtWork === 0 && isDone(), this.#ownPauses);
     });
     await this.#phase('finish', async () => {
       await this.#finish();
@@ -175,8 +196,10 @@ class SimulationRun {
       await trySlowRead(this.#cluster);
       await new RestartTrial(this.#cluster, this.#clients).run();
       await this.#operator.restores.run(this.#useRestored);
-      const { editedCode } = this.#workload;
-      if (editedCode !== undefined) await tryEditedCode(this.#cluster, this.#clients, editedCode);
+      for (const { workload } of this.#workloads) {
+        if (workload.editedCode === undefined) continue;
+        await tryEditedCode(this.#cluster, this.#clients, workload.editedCode);
+      }
     });
     const results = violations.isOver ? [] : this.#check();
     const record = this.#record(results, performance.now() - begunAt);
@@ -226,57 +249,77 @@ class SimulationRun {
       violations.report('liveness', 'a cluster without any fault has no leader');
       return;
     }
-    const first = this.#addClients();
-    if (first === undefined || this.#workload.setup === undefined) return;
-    await this.#carriedOut('the setup of the workload', this.#workload.setup(first));
+    this.#addClients();
+    for (const { workload, clients } of this.#workloads) {
+      const first = this.#contexts.get(clients[0] ?? -1);
+      if (first === undefined || workload.setup === undefined || this.#isOver()) continue;
+      await this.#carriedOut('the setup of the workload', workload.setup(first));
+    }
   }
 
-  /** Creates the workload's clients, and returns the first one's context, if any. */
-  #addClients(): WorkloadContext | undefined {
-    const { clients } = this.#schedule.configuration;
-    for (let client = 0; client < clients; client++) this.#contexts.push(this.#newContext());
-    return this.#contexts[0];
+  #addClients(): void {
+    for (let client = 0; client < this.#schedule.configuration.clients; client++) {
+      const owner = this.#workloads.find(({ clients }) => clients.includes(client));
+      if (owner === undefined) this.#addClient();
+      else this.#contexts.set(client, this.#newContext(owner));
+    }
   }
 
   /**
    * Runs the workload's setup and then its clients, without waiting for a leader. Used when faults
    * hit the bootstrap.
    */
-  async #beginWithSetup(): Promise<void> {
-    const first = this.#addClients();
+  async #beginWithSetup(one: RecordedWorkload): Promise<void> {
+    const first = this.#contexts.get(one.clients[0] ?? -1);
     this.#cluster.world.wake();
-    if (first !== undefined) await this.#workload.setup?.(first);
-    this.#contexts.forEach((_, client) => this.#begin(client));
+    if (first !== undefined) await one.workload.setup?.(first);
+    this.#begin(one);
   }
 
-  #newContext(pace = this.#schedule.configuration.pace): WorkloadContext {
-    const { configuration } = this.#schedule;
+  get #initialMembers(): readonly string[] {
+    return Array.from({ length: this.#schedule.configuration.nodes }, (_, i) => nodeName(i));
+  }
+
+  #addClient(): SimulatedClient {
+    const [number, names] = [this.#clients.size, this.#initialMembers];
+    const isPinned = this.#schedule.configuration.pinnedClients[number] === true;
+    return this.#clients.add(isPinned ? [names[number % names.length]!] : names);
+  }
+
+  #newContext({
+    recorder: history,
+    pace,
+    rate,
+    untilMs = Infinity,
+  }: RecordedWorkload): WorkloadContext {
     const number = this.#clients.size;
-    const names = Array.from({ length: configuration.nodes }, (_, i) => nodeName(i));
-    const node = names[number % names.length]!;
-    const isPinned = configuration.pinnedClients[number] === true;
-    const client = this.#clients.add(isPinned ? [node] : names);
-    return new RecordingContext({ ...this.#contextParts(client, number, names), pace });
+    const parts = this.#contextParts(this.#addClient(), number, this.#initialMembers);
+    const { world } = this.#cluster;
+    const sharesCluster = this.#schedule.configuration.mix !== undefined;
+    const stopped = (): boolean => parts.stopped() || world.now >= this.#faultsFromMs + untilMs;
+    return new RecordingContext({ ...parts, history, pace, rate, stopped, sharesCluster });
   }
 
   readonly #useRestored: UseRestored = async (cluster, name, backupMs) => {
-    if (this.#workload.restored === undefined) return;
-    const names = [...cluster.hosts.keys()];
-    const client = new ClientNetwork(cluster).add(names);
-    // No fault is active any more, so these programs never call the operator.
-    const programs = new ProgramLauncher(cluster, this.#operator, `${name}-p`).of(client);
-    const parts = this.#contextParts(client, this.#clients.size + this.#restored++, names);
-    const calls = new NodeCalls(cluster, client.incarnation);
-    const context = new RecordingContext({ ...parts, calls, programs, pace: 1 });
-    const doing = this.#workload.restored(context, Math.round(backupMs * NS_PER_MS));
-    await this.#carriedOut(`the work in the restored cluster ${name}`, doing);
+    for (const { workload, recorder: history } of this.#workloads) {
+      if (workload.restored === undefined) continue;
+      const names = [...cluster.hosts.keys()];
+      const client = new ClientNetwork(cluster).add(names);
+      // No fault is active any more, so these programs never call the operator.
+      const programs = new ProgramLauncher(cluster, this.#operator, `${name}-p`).of(client);
+      const parts = this.#contextParts(client, this.#clients.size + this.#restored++, names);
+      const calls = new NodeCalls(cluster, client.incarnation);
+      const context = new RecordingContext({ ...parts, history, calls, programs, pace: 1 });
+      const doing = workload.restored(context, Math.round(backupMs * NS_PER_MS));
+      await this.#carriedOut(`the work in the restored cluster ${name}`, doing);
+    }
   };
 
   #contextParts(
     client: SimulatedClient,
     number: number,
     names: readonly string[],
-  ): Omit<ContextParts, 'pace'> {
+  ): Omit<ContextParts, 'pace' | 'history'> {
     const { seed } = this.#schedule;
     const { incarnation, registry } = client;
     return {
@@ -310,25 +353,49 @@ class SimulationRun {
     };
   }
 
-  #begin(client: number): void {
-    this.#cluster.world.wake();
-    void this.#work(client);
+  /** Starts the workload's clients as soon as its time has come. */
+  #begin({ workload, clients, rate, atMs = 0 }: RecordedWorkload): void {
+    const { world } = this.#cluster;
+    const begin = (): void => {
+      rate?.begin();
+      for (const [position, client] of clients.entries()) {
+        world.wake();
+        void this.#work(workload, client, position);
+      }
+    };
+    const dueMs = this.#faultsFromMs + Math.min(atMs, this.#schedule.configuration.faultsMs);
+    if (dueMs > world.now) world.at(dueMs, begin);
+    else begin();
   }
 
-  async #work(client: number): Promise<void> {
+  /** @param position the client's number among the clients of its workload */
+  async #work(workload: Workload, client: number, position: number): Promise<void> {
     try {
-      await this.#workload.run(this.#contexts[client]!, client);
+      await workload.run(this.#contexts.get(client)!, position);
     } catch (error) {
       this.#cluster.violations.report('workload', `client ${client} failed: ${stackOf(error)}`);
     }
-    this.#clientsDone += 1;
+    this.#clientsAtWork -= 1;
   }
 
+  /**
+   * Makes the final calls. Workloads that rely on clocks mostly wait for TTLs, so they do that side
+   * by side. The others take turns, so that no call times out because the cluster is busy.
+   */
   async #finish(): Promise<void> {
-    if (this.#workload.finish === undefined) return;
+    const finishing = this.#workloads.filter(({ workload }) => workload.finish !== undefined);
+    if (finishing.length === 0) return;
     const before = this.#recorder.history().length;
-    await this.#carriedOut('the end of the workload', this.#workload.finish(this.#newContext(1)));
-    // The final calls come from a single client on a healed cluster, so each must get a result.
+    let turn: Promise<void> | undefined;
+    const all = finishing.map((one) => {
+      const context = this.#newContext({ ...one, pace: 1, rate: undefined });
+      const finish = (): Promise<void> => one.workload.finish!(context);
+      if (one.workload.trustsClocks === true) return finish();
+      turn = turn?.then(finish) ?? finish();
+      return turn;
+    });
+    await this.#carriedOut('the end of the workload', Promise.all(all));
+    // The final calls come from few clients on a healed cluster, so each must get a result.
     checkNoStuckCalls(this.#recorder.history(), before, this.#cluster.violations);
   }
 
@@ -336,7 +403,7 @@ class SimulationRun {
    * Runs the simulation until `doing` has finished, and reports a liveness violation if it takes
    * too long.
    */
-  async #carriedOut(what: string, doing: Promise<void>): Promise<void> {
+  async #carriedOut(what: string, doing: Promise<unknown>): Promise<void> {
     const { world, violations } = this.#cluster;
     let isDone = false;
     const watch = async (): Promise<void> => {
@@ -355,7 +422,7 @@ class SimulationRun {
   }
 
   #check(): readonly CheckResult[] {
-    const { results, broken } = evaluate(this.#workload, this.#recorder.history());
+    const { results, broken } = evaluateAll(this.#workloads, this.#recorder.history());
     if (broken !== undefined) {
       const { violations } = this.#cluster;
       violations.report(broken.checker, broken.message, [], broken.operations);
@@ -366,14 +433,13 @@ class SimulationRun {
   #record(results: readonly CheckResult[], wallMs: number): RunRecord {
     const { world, violations, sometimes, trace, hosts, messages } = this.#cluster;
     const { seed, configuration } = this.#schedule;
-    const { name, promise } = this.#workload;
     const history = this.#recorder.history();
     const besides = this.#neighbour?.cluster.hosts.values() ?? [];
     return {
       version: RUN_RECORD_VERSION,
       harness: 'simulation',
       seed,
-      workload: { name, promise },
+      workload: titleOf(this.#workloads.map(({ workload }) => workload)),
       configuration: { ...configuration },
       replay: `npx jepsen-lite replay --seed ${seed}`,
       phases: this.#phases,
@@ -383,7 +449,7 @@ class SimulationRun {
       holds: this.#cluster.holds.toRecord(world.now, (session) => this.#clients.userOf(session)),
       ...(this.#clients.holderPauses?.sawRealTime === true && { holderUsedRealTime: true }),
       messages: messages.sample(),
-      sometimes: { ...sometimes.counts(), ...this.#workload.situations?.(history) },
+      sometimes: { ...sometimes.counts(), ...situationsOf(this.#workloads) },
       results,
       ...(violations.first !== undefined && { violation: violations.first }),
       notTested: NOT_TESTED,

@@ -1,7 +1,7 @@
 /** Smaller variants of a whole schedule: less time, fewer nodes, fewer clients, shorter gaps. */
 import { LEADER, type DirectedLink, type Fault } from '../faults/fault.ts';
 import { nodeName } from './cluster.ts';
-import { lastClient } from './configuration.ts';
+import { lastClient, sharesOf, type Configuration } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import type { WholeSchedule } from './run.ts';
 
@@ -37,12 +37,24 @@ export function since(
     atMs < faultsFromMs || atMs >= faultsFromMs + byMs;
   return {
     ...schedule,
-    configuration: { ...configuration, faultsMs: Math.max(1, configuration.faultsMs - byMs) },
+    configuration: shortened(configuration, 0, byMs),
     faults: schedule.faults.filter(({ atMs }) => atMs >= byMs).map(sooner),
     operations: schedule.operations
       .filter(isKept)
       .map((one) => (one.atMs < faultsFromMs ? one : sooner(one))),
   };
+}
+
+/** Removes `byMs` from the fault phase, right after `afterMs`. */
+function shortened(configuration: Configuration, afterMs: number, byMs: number): Configuration {
+  const sooner = (ms: number): number => Math.max(Math.min(ms, afterMs), ms - byMs);
+  const mix = configuration.mix?.map(({ atMs = 0, untilMs, ...share }) => ({
+    ...share,
+    atMs: sooner(atMs),
+    ...(untilMs !== undefined && { untilMs: sooner(untilMs) }),
+  }));
+  const faultsMs = Math.max(1, configuration.faultsMs - byMs);
+  return { ...configuration, faultsMs, ...(mix && { mix }) };
 }
 
 /** Keeps only the first `nodes` nodes, and drops the faults that name a removed node. */
@@ -63,7 +75,7 @@ export function fewerNodes(schedule: WholeSchedule, nodes: number): WholeSchedul
     ...schedule,
     configuration: smaller,
     operations: schedule.operations.map((one) =>
-      one.client === last ? { ...one, client: newLast } : one,
+      one.client >= last ? { ...one, client: one.client - last + newLast } : one,
     ),
     faults: schedule.faults.flatMap((fault) => amongNodes(fault, left)),
   };
@@ -122,9 +134,27 @@ export function withoutExtras(schedule: WholeSchedule): readonly WholeSchedule[]
   });
 }
 
+/**
+ * Keeps only the workloads with these names, and their calls. The other clients stay, idle, since
+ * the number of a client decides its calls.
+ */
+export function onlyWorkloads(schedule: WholeSchedule, names: readonly string[]): WholeSchedule {
+  const { configuration } = schedule;
+  const shares = sharesOf(configuration);
+  const mix = shares.filter(({ workload }) => names.includes(workload));
+  const last = lastClient(configuration);
+  const operations = schedule.operations.flatMap((one) => {
+    if (one.client < last)
+      return mix.some(({ clients }) => clients.includes(one.client)) ? one : [];
+    const at = mix.findIndex((share) => share === shares[one.client - last]);
+    return at < 0 ? [] : { ...one, client: last + at };
+  });
+  return { ...schedule, configuration: { ...configuration, mix }, operations };
+}
+
 /** Removes the last clients if they make no calls; undefined if each is needed. */
 export function fewerClients(schedule: WholeSchedule): WholeSchedule | undefined {
-  const { clients } = schedule.configuration;
+  const { clients, mix } = schedule.configuration;
   // Ignore higher client numbers: they belong to the harness's own clients, which make the final
   // reads.
   const busy = schedule.operations.map(({ client }) => client).filter((one) => one < clients);
@@ -133,7 +163,13 @@ export function fewerClients(schedule: WholeSchedule): WholeSchedule | undefined
   const gone = clients - needed;
   return {
     ...schedule,
-    configuration: { ...schedule.configuration, clients: needed },
+    configuration: {
+      ...schedule.configuration,
+      clients: needed,
+      ...(mix && {
+        mix: mix.map((one) => ({ ...one, clients: one.clients.filter((at) => at < needed) })),
+      }),
+    },
     operations: schedule.operations.map((one) =>
       one.client < clients ? one : { ...one, client: one.client - gone },
     ),
@@ -165,7 +201,7 @@ export function gapClosed(
     one.atMs > afterMs ? { ...one, atMs: one.atMs - byMs } : one;
   return {
     ...schedule,
-    configuration: { ...configuration, faultsMs: Math.max(1, configuration.faultsMs - byMs) },
+    configuration: shortened(configuration, gap.atMs, byMs),
     faults: faults.map((fault) => sooner(fault, gap.atMs)),
     operations: operations.map((operation) => sooner(operation, fromMs + gap.atMs)),
   };

@@ -4,7 +4,7 @@
  * later runs are then cheaper. A removal may shift everything after it, so a smaller schedule is
  * tried with several seeds before it is given up.
  */
-import type { RunRecord, Violation } from './run-record.ts';
+import { ofWorkload, type RunRecord, type Violation } from './run-record.ts';
 import type { WholeSchedule } from './run.ts';
 import { shrinkList } from './shrink-list.ts';
 import { weakerFaults } from './shrink-faults.ts';
@@ -14,6 +14,7 @@ import {
   fewerNodes,
   gapClosed,
   onlyHolderPauses,
+  onlyWorkloads,
   since,
   upTo,
   withoutExtras,
@@ -144,6 +145,7 @@ class Shrinking {
     let size = Infinity;
     while (this.#size() < size && !this.isOver()) {
       size = this.#size();
+      await this.#workloads();
       for (const simplify of [onlyHolderPauses, withoutLevels, eagerSnapshots]) {
         const simple = simplify(this.#schedule);
         if (simple !== undefined) await this.#shows(simple);
@@ -210,6 +212,22 @@ class Shrinking {
     if (violation === undefined || results.length > 0) return Infinity;
     const { electionTimeoutMs = 0 } = schedule.configuration.settings;
     return violation.atMs * (1 + LATER_SHARE) + LATER_TIMEOUTS * electionTimeoutMs;
+  }
+
+  /** Tries keeping a single workload, and then leaving out one after another. */
+  async #workloads(): Promise<void> {
+    let names = this.#schedule.configuration.mix?.map(({ workload }) => workload) ?? [];
+    if (names.length < 2) return;
+    const { message = '' } = this.reached.record.violation ?? {};
+    const blamed = names.filter((name) => message.startsWith(ofWorkload(name, '')));
+    for (const name of blamed.length > 0 ? blamed : names) {
+      if (await this.#shows(onlyWorkloads(this.#schedule, [name]))) return;
+    }
+    for (const name of names.filter((one) => !blamed.includes(one))) {
+      const others = names.filter((one) => one !== name);
+      if (others.length < 2) return;
+      if (await this.#shows(onlyWorkloads(this.#schedule, others))) names = others;
+    }
   }
 
   /** Removes everything after the violation, and faults that were not injected. */

@@ -2,7 +2,7 @@
 import { counted } from '../report/numbers.ts';
 import { situationText } from '../report/record-text.ts';
 import { hadEffect } from '../report/fault-text.ts';
-import type { RunRecord } from './run-record.ts';
+import { NAME_SEPARATOR, type RunRecord } from './run-record.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 import { withAllSituations } from './sometimes.ts';
 import { lacksOf, lacksText, type Lack } from './vacuity.ts';
@@ -67,7 +67,9 @@ export class Tally {
     this.#faults += run.faults;
     this.#simulatedMs += run.simulatedMs;
     this.#wallMs.push(run.wallMs);
-    this.#workloads.set(workload, (this.#workloads.get(workload) ?? 0) + 1);
+    for (const name of workload.split(NAME_SEPARATOR)) {
+      this.#workloads.set(name, (this.#workloads.get(name) ?? 0) + 1);
+    }
     for (const [what, count] of Object.entries(sometimes)) {
       this.#sometimes.set(what, (this.#sometimes.get(what) ?? 0) + count);
     }

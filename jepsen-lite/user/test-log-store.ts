@@ -1,6 +1,8 @@
 /** Tests a user's log store in simulated clusters. */
 import { join, parse } from 'node:path';
 import { drawConfiguration } from '../simulation/configuration.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
+import { workloads } from '../workloads/index.ts';
 import { runSimulation } from '../simulation/run.ts';
 import { parseSeeds } from '../simulation/seeds.ts';
 import { CopiedStores, type CreateStore } from './copied-stores.ts';
@@ -80,13 +82,20 @@ function fileOfSeed(path: string | undefined, seed: number): string | undefined 
   return join(dir, `${name}-${seed}${ext}`);
 }
 
+/** A run has one workload only, since each write waits for a real disk. */
+function workloadOf(seed: number): string {
+  const names = Object.keys(workloads).filter((name) => workloads[name]!().mustFail === undefined);
+  return new RandomSource(randomFor(seed, 'workload on a store')).pick(names);
+}
+
 async function runOnStores(
   create: CreateStore,
   simulation: Parameters<RunOne>[0],
 ): ReturnType<RunOne> {
   const stores = new CopiedStores(create);
   const { seed, overrides } = simulation;
-  const drawn = simulation.configuration ?? drawConfiguration(seed, overrides);
+  const workload = overrides?.workload ?? workloadOf(seed);
+  const drawn = simulation.configuration ?? drawConfiguration(seed, { ...overrides, workload });
   const configuration = { ...drawn, pace: Math.max(drawn.pace, LEAST_PACE) };
   try {
     return await runSimulation({ ...simulation, configuration, parts: { stores } });

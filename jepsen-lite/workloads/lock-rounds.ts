@@ -50,6 +50,7 @@ const SLEEPS = 0.04;
 const LATE_RELEASES = 0.15;
 /** How many times the end of a run abandons a lock, to check that the next client gets it. */
 const ABANDONED = 2;
+const SETTLE_POLL_MS = 1_000;
 
 /** Repeats rounds until the run is over. */
 export async function lockRounds(context: WorkloadContext, plan: LockPlan): Promise<void> {
@@ -168,9 +169,23 @@ export async function lockFinish(context: WorkloadContext, plan: LockPlan): Prom
   context.note('healed', {});
   for (let i = 0; i < ABANDONED; i++) await outliveHolder(context, plan, pick(context, plan.keys));
   const gaveUp = await waitInVain(context, plan, pick(context, plan.keys));
-  await context.pause(SETTLE_MS + TTL_MS);
+  await settle(context, plan);
   for (const key of plan.keys) await readQueue(context, key);
   for (const session of gaveUp) await closeSession(context, session);
+}
+
+/**
+ * Waits until an entry in a queue counts as an orphan. On a shared cluster, where idle time is much
+ * of a run's cost, the wait ends once no entry is left that could become one.
+ */
+async function settle(context: WorkloadContext, { keys }: LockPlan): Promise<void> {
+  const waitMs = SETTLE_MS + TTL_MS;
+  if (context.sharesCluster !== true) return await context.pause(waitMs);
+  for (let waitedMs = 0; waitedMs < waitMs; waitedMs += SETTLE_POLL_MS) {
+    await context.pause(SETTLE_POLL_MS);
+    const queues = await Promise.all(keys.map((key) => context.registry.lockQueue(key)));
+    if (queues.flat().length === 0) return;
+  }
 }
 
 /**

@@ -43,6 +43,9 @@ export const outcomesWorkload: CreateWorkload = (first = 0) => {
         () => recordsOf(context.registry, PREFIX),
         ({ records }) => ({ output: records.map((one) => Number(one.text())) }),
       );
+      // Gives `sessionLoss` something to check if faults kept every session from opening.
+      const session = await openSession(context, { keepAlive: false });
+      if (session !== undefined) await closeSession(context, session);
     },
   };
 };

@@ -36,6 +36,8 @@ export interface WorkloadContext {
   readonly etcd?: EtcdCalls;
   /** The node that the client connects to first. */
   readonly node: string;
+  /** Whether other workloads use the cluster too; in simulation only. */
+  readonly sharesCluster?: boolean;
   /** A number from 0 to below 1. */
   random(): number;
   pause(ms: number): Promise<void>;

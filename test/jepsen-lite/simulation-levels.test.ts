@@ -1,6 +1,7 @@
 /** Simulated clusters whose nodes are upgraded one by one, until the level rises. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { levelFor } from '../../src/base/index.ts';
 import type { Fault, UpgradeFault } from '../../jepsen-lite/faults/fault.ts';
 import { drawUpgrades } from '../../jepsen-lite/faults/upgrades.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
@@ -59,10 +60,12 @@ test('[JEPSEN-25] many seeds found a mixed cluster, and upgrade it', () => {
   const kinds = new Set<string>();
   let mixed = 0;
   for (let seed = 1; seed <= 200; seed++) {
-    const { newestLevels, nodes } = drawConfiguration(seed);
+    const { newestLevels, nodes, mix = [] } = drawConfiguration(seed);
     if (newestLevels === undefined) continue;
     mixed += 1;
-    assert.ok(newestLevels.length === nodes && newestLevels.includes(1));
+    const needsMachines = mix.some(({ workload }) => workload === 'machine-jobs');
+    const older = needsMachines ? levelFor('hostedMachines') : 1;
+    assert.ok(newestLevels.length === nodes && newestLevels.includes(older));
     const targets = { nodes: NODES, faultsMs: 10_000, electionTimeoutMs: 150 };
     for (const fault of drawUpgrades(new RandomSource(createRandom(seed)), targets)) {
       kinds.add(fault.type);

@@ -7,6 +7,7 @@ import { startProgress } from '../../../src/cli/progress.ts';
 import { parseReplay, ReplayFileError, type ReplayFile } from '../../simulation/replay-file.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
 import { runSimulation, type SimulationOptions } from '../../simulation/run.ts';
+import { sharesOf } from '../../simulation/configuration.ts';
 import { simulatedWorkloads } from '../../workloads/index.ts';
 import { OWN_WORKLOAD } from '../../user/machine-workload.ts';
 import { endWith } from '../exit.ts';
@@ -113,7 +114,10 @@ async function replayFileOf(file: string, command: Command): Promise<ReplayFile>
         `${file}: a run of your own state machine: pass it to simulate({ ..., replay: FILE })`,
       );
     }
-    oneOf(`${file}: configuration.workload`, saved.configuration.workload, simulatedWorkloads);
+    const field = saved.configuration.mix === undefined ? 'workload' : 'mix';
+    for (const { workload } of sharesOf(saved.configuration)) {
+      oneOf(`${file}: configuration.${field}`, workload, simulatedWorkloads);
+    }
     return saved;
   } catch (error) {
     if (error instanceof ReplayFileError) throw usageError(`${file}: ${error.message}`);

@@ -1,0 +1,103 @@
+/**
+ * Chooses the workloads that share the cluster of a run. Each has its own turns, so a new workload
+ * takes no runs from the others, unless they conflict.
+ */
+import { simulatedWorkloads } from '../workloads/index.ts';
+import { RandomSource, randomFor } from './random.ts';
+import { isDue, turnOf } from './rotation.ts';
+
+/** The value of `Configuration.workload` for a run with several workloads. */
+export const MIXED_WORKLOAD = 'mixed';
+
+/** One of the workloads of a run. */
+export interface WorkloadShare {
+  readonly workload: string;
+  /** The numbers of the clients that run it. */
+  readonly clients: readonly number[];
+  /** The factor by which its pauses are multiplied. */
+  readonly pace: number;
+  /** When its clients begin, counted from the beginning of the faults; at once if absent. */
+  readonly atMs?: number | undefined;
+  /** When its clients stop; if absent, when everything is healed. */
+  readonly untilMs?: number | undefined;
+  /** Its clients pause for longer while they are ahead of this rate, counted from `atMs`. */
+  readonly callsPerSecond?: number | undefined;
+}
+
+/** Workloads that need the newest cluster level, so they never run with older nodes. */
+export const NEED_NEWEST: readonly string[] = [
+  'etcd',
+  'etcd-lock',
+  'etcd-watch',
+  'outcomes',
+  'extremes',
+  'holds',
+  'jobs',
+];
+
+/** Workloads that have a cluster to themselves: they replace the registry, or stop nodes. */
+const ALONE = ['commands', 'holds', 'jobs'];
+/** Each of `ALONE` has one run in this many. */
+const ALONE_PERIOD = 18;
+
+/** A run has at most one workload of each line. */
+const CONFLICTS: readonly (readonly string[])[] = [
+  // They use the same keys.
+  ['register', 'lease', 'etcd'],
+  ['set', 'extremes'],
+  // They change permissions and quotas.
+  ['rights', 'extremes', 'machine-jobs'],
+  // These close access, and clients of etcd have no login.
+  ...['rights', 'extremes'].flatMap((closing) =>
+    ['etcd', 'etcd-lock', 'etcd-watch'].map((anonymous) => [closing, anonymous]),
+  ),
+  // It lowers the limits of all state machines, and restarts a node with its own machine only.
+  ...['machine-counters', 'machine-bank', 'machine-timers'].map((other) => ['machine-jobs', other]),
+];
+
+/** A workload has its turn in one run in this many. */
+const PERIOD = 2;
+/** The periods of workloads whose large states slow down every snapshot of the run. */
+const PERIODS: Readonly<Record<string, number>> = { set: 6, extremes: 12 };
+/** One run in this many has no workload that needs good clocks, so that clocks may drift apart. */
+const BAD_CLOCKS_PERIOD = 4;
+/** The workload that matters most while the cluster level rises. */
+const LEVELS = 'levels';
+
+/** What the upgrades of a run with older nodes are like. */
+export type Upgrade = 'any' | 'finished';
+
+/**
+ * Returns the names of the seed's workloads; at least one. State machines need an upgrade that is
+ * finished, or their workloads would have nothing to check.
+ * @param upgrade absent if no node runs an older release
+ */
+export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[] {
+  const hasOlder = upgrade !== undefined;
+  const alone = ALONE[turnOf(seed, 'workloads alone', ALONE_PERIOD)];
+  if (alone !== undefined) return [alone];
+  const hasBadClocks = isDue(seed, 'bad clocks', BAD_CLOCKS_PERIOD);
+  const suitable = Object.keys(simulatedWorkloads).filter((name) => {
+    const { mustFail, trustsClocks, machines } = simulatedWorkloads[name]!();
+    if (mustFail !== undefined || ALONE.includes(name)) return false;
+    if (upgrade === 'any' && machines !== undefined) return false;
+    return !(hasBadClocks && trustsClocks === true) && !(hasOlder && NEED_NEWEST.includes(name));
+  });
+  const shuffled = new RandomSource(randomFor(seed, 'workloads')).shuffled(suitable);
+  const chosen: string[] = [];
+  // In a conflict the workload with fewer turns wins.
+  for (const name of shuffled.toSorted((a, b) => periodOf(b) - periodOf(a))) {
+    const isWanted = isDue(seed, `workload ${name}`, periodOf(name));
+    if (!isWanted && !(hasOlder && name === LEVELS)) continue;
+    if (!chosen.some((other) => conflicts(name, other))) chosen.push(name);
+  }
+  return chosen.length > 0 ? shuffled.filter((name) => chosen.includes(name)) : [shuffled[0]!];
+}
+
+function periodOf(name: string): number {
+  return PERIODS[name] ?? PERIOD;
+}
+
+function conflicts(one: string, other: string): boolean {
+  return CONFLICTS.some((line) => line.includes(one) && line.includes(other));
+}
