@@ -9,6 +9,8 @@ import { describe, environment } from './environment.ts';
 import type { Row } from './measure/figures.ts';
 import { vetted } from './measure/plausibility.ts';
 import { parseOptions, type RawOptions } from './options.ts';
+import { runAgainOn, runsOn } from './other-node.ts';
+import { measurePackage } from './package.ts';
 import { chooseEtcd } from './peers/choose-etcd.ts';
 import { h2loadVersion } from './peers/h2load.ts';
 import { changesSince } from './report/against-earlier.ts';
@@ -44,7 +46,8 @@ function createProgram(): Command {
       '--etcd <path>',
       'compare with this program or folder (default: the newest that installs)',
     )
-    .option('--summary', 'only the comparisons of the file store with etcd, at 1500ms a point')
+    .option('--node <version>', 'install this Node.js, and measure on it (default store: file)')
+    .option('--summary', 'only the comparisons of the file store with etcd, on Node.js 24')
     .option('--quick', 'one short run of fewer points, to check that everything runs')
     .option('--json <file>', 'write every figure of every run')
     .option('--html <file>', 'write one HTML file with tables and plots')
@@ -76,11 +79,17 @@ async function act(raw: RawOptions & { readonly list?: boolean }): Promise<void>
     for (const { name, about } of FAMILIES) console.log(`${name.padEnd(width)}  ${about}`);
     return;
   }
+  if (options.node !== undefined && !runsOn(options.node)) {
+    const code = await runAgainOn(options.node);
+    if (code !== 0) throw new ExitError(code);
+    return;
+  }
   endOnSignals();
   if (options.dataDirectory !== undefined) keepDataUnder(options.dataDirectory);
   const isCompared = options.etcd && options.profileDirectory === undefined;
   const etcd = isCompared ? chooseEtcd(options.etcdPath) : undefined;
   const earlier = options.earlier === undefined ? undefined : earlierBuild(options.earlier);
+  if (options.isPacked) await measurePackage();
   const here = await environment(
     options.stores,
     etcd === undefined ? {} : { etcd: etcd.version, ...h2loadVersion() },
@@ -129,4 +138,5 @@ async function run(
   return { rows, failures };
 }
 
-process.exitCode = await runProgram(createProgram());
+// A contestant that failed at its start may have left processes, which end with this one.
+process.exit(await runProgram(createProgram()));

@@ -1,6 +1,7 @@
 /** Parses and checks the options of the command line. */
 import { usageError } from '../src/cli/exit.ts';
 import type { StoreKind } from './clusters/bench-cluster.ts';
+import { NODE_VERSION } from './other-node.ts';
 
 export type DurableStore = Exclude<StoreKind, 'memory'>;
 
@@ -24,6 +25,13 @@ export interface BenchOptions {
   readonly earlier: string | undefined;
   /** The program of etcd or its folder. By default the newest etcd is installed. */
   readonly etcdPath: string | undefined;
+  /** The version of Node.js to measure on; undefined for that of this process. */
+  readonly node: string | undefined;
+  /**
+   * Whether to measure the bundled package. Earlier builds are not bundled, and profiles should
+   * name the files of the source, so those runs measure the modules.
+   */
+  readonly isPacked: boolean;
   /** Measures only what the table of comparisons with etcd shows. */
   readonly summary: boolean;
   /** Measures fewer points for a shorter time, to see that everything runs. */
@@ -43,6 +51,7 @@ export interface RawOptions {
   readonly inFlight?: string;
   readonly compare?: string;
   readonly etcd?: string;
+  readonly node?: string;
   readonly summary?: boolean;
   readonly quick?: boolean;
   readonly profile?: string;
@@ -59,6 +68,8 @@ const MIN_TIME_MS = 100;
 const MAX_TIME_MS = 600_000;
 const USUAL = { runs: '5', time: '3s' };
 const SUMMARY = { runs: '5', time: '1500ms' };
+/** The version of Node.js that the published figures come from. */
+const SUMMARY_NODE = '24';
 const SUMMARY_ROWS = 'put,get,cold,idle,large,kubernetes';
 const EARLIER_ROWS = 'put,get,locks,etcd-put';
 const QUICK = { runs: '1', time: '600ms' };
@@ -78,17 +89,25 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
     throw usageError(`--compare ${raw.compare}: one run takes one release or commit`);
   }
   const fewerRows = summary ? SUMMARY_ROWS : earlier === undefined ? undefined : EARLIER_ROWS;
+  const node = raw.node ?? (summary ? SUMMARY_NODE : undefined);
+  if (node !== undefined && !NODE_VERSION.test(node)) {
+    throw usageError(`--node ${node}: a version like 24 or 20.19.0`);
+  }
+  // SQLite's driver is compiled for one version of Node.js.
+  const isFileOnly = fewerRows !== undefined || node !== undefined;
   return {
     rows: listOf('--rows', raw.rows ?? fewerRows, families),
     runs: runs(raw.runs ?? usual.runs),
     warmUpMs: Math.max(MIN_WARM_UP_MS, Math.round(measureMs * WARM_UP_SHARE)),
     measureMs,
-    stores: listOf('--store', raw.store ?? (fewerRows === undefined ? undefined : 'file'), STORES),
+    stores: listOf('--store', raw.store ?? (isFileOnly ? 'file' : undefined), STORES),
     inFlight: raw.inFlight === undefined ? undefined : inFlight(raw.inFlight),
     etcd: peers.includes('etcd') || raw.etcd !== undefined || summary,
     bullMq: peers.includes('bullmq'),
     earlier,
     etcdPath: raw.etcd,
+    node,
+    isPacked: earlier === undefined && raw.profile === undefined,
     summary,
     quick,
     profileDirectory: raw.profile,

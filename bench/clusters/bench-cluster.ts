@@ -1,7 +1,6 @@
 /** A Holdfast cluster of processes on loopback, as users run it: `holdfast serve`. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { DiskShim, setShimFault } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { statusOf, type EndpointStatus } from '../../src/client/index.ts';
@@ -9,6 +8,7 @@ import type { EarlierBuild } from '../earlier-build.ts';
 import { setApart } from '../measure/cores.ts';
 import { PROBING, StallReports } from '../measure/stalls.ts';
 import { cpuMsOf, usageOf, type Usage } from '../measure/usage.ts';
+import { measured } from '../package.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';
 
 export type StoreKind = 'sqlite' | 'level' | 'file' | 'memory';
@@ -40,7 +40,6 @@ export interface BenchClusterOptions {
 const READY_PATIENCE_MS = 60_000;
 const POLL_MS = 20;
 const LARGE_HEAP = '--max-old-space-size=4096';
-const HOLDFAST = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 
 function troubleFile(directory: string): string {
   return join(directory, 'trouble');
@@ -83,7 +82,7 @@ export class BenchCluster {
         ...settings.flatMap((setting) => ['--set', setting]),
         ...(options.servesEtcd === true ? ['--etcd', 'on'] : []),
       ],
-      cliOf: () => options.build?.cli ?? HOLDFAST,
+      cliOf: () => (options.build ?? measured()).cli,
       nodeArguments: [...heap, ...probing, ...profiling],
       environmentOf: () => environment,
       onLog: (id, line) => reports.read(`node ${id}`, line),

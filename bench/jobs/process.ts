@@ -1,7 +1,8 @@
 /** One of three processes that add and run jobs which do nothing: `node process.js JSON`. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { FileLogStore, Holdfast } from '../../src/index.ts';
+import { pathToFileURL } from 'node:url';
+import type * as Library from '../../src/index.ts';
 import type { JobsRequest, JobsSpec } from './spec.ts';
 
 const CONCURRENCY = 16;
@@ -16,6 +17,7 @@ let done = 0;
 const handler = async (): Promise<void> => void done++;
 
 async function ofHoldfast({ addresses, number, directory, system }: JobsSpec): Promise<Add> {
+  const { FileLogStore, Holdfast }: typeof Library = await import(pathToFileURL(spec.library).href);
   const store = new FileLogStore({ path: join(directory, String(number)) });
   const options = { discover: addresses, listen: addresses[number]!, create: true, store };
   const { jobs } = await Holdfast.start({ ...options, log: () => undefined });

@@ -5,6 +5,8 @@ export interface JobsSpec {
   readonly system: 'holdfast' | 'no jobs' | 'bullmq';
   /** The addresses of the replicas. For BullMQ, Redis listens at the first. */
   readonly addresses: readonly string[];
+  /** The module `holdfast`. */
+  readonly library: string;
   readonly number: number;
   /** The directory of the stores, or of the installed BullMQ. */
   readonly directory: string;

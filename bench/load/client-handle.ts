@@ -1,10 +1,10 @@
 /** A client process, as the measuring process controls it. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { EarlierBuild } from '../earlier-build.ts';
 import type { Figures } from '../measure/figures.ts';
 import { latencyFigures } from '../measure/figures.ts';
 import { cpuMsOf } from '../measure/usage.ts';
+import { measured } from '../package.ts';
 import { adopt, end } from '../workspace.ts';
 import type { LoadReply, LoadRequest, LoadSpec } from './load-spec.ts';
 
@@ -20,14 +20,30 @@ export class ClientProcess {
   readonly #child: ChildProcess;
   #listener: (reply: LoadReply) => void = () => {};
 
-  /** @param build has the client library; by default this checkout */
-  constructor(build?: EarlierBuild) {
-    const entry = build === undefined ? [] : [build.client];
-    this.#child = adopt(fork(PROGRAM, entry, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }));
+  /** @param build has the module from which the process takes Holdfast */
+  constructor({ client }: { readonly client: string } = measured()) {
+    this.#child = adopt(
+      fork(PROGRAM, [client], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }),
+    );
     this.#child.on('message', (reply: LoadReply) => this.#listener(reply));
     this.#child.on('exit', () => {
       this.#listener({ type: 'failed', message: 'the client process is gone' });
     });
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
+  /** Starts a replica in the process, through which it makes all calls from now on. */
+  async embed(discover: readonly string[], listen: string, path: string): Promise<void> {
+    await this.#ask({ type: 'embed', discover, listen, path });
+  }
+
+  /** Returns the Raft role of the process's replica. */
+  async role(): Promise<string | undefined> {
+    const reply = await this.#ask({ type: 'role' });
+    return reply.type === 'role' ? reply.role : undefined;
   }
 
   /** Puts the first `keys` keys. */

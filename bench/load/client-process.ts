@@ -55,12 +55,11 @@ async function fill(endpoints: readonly string[], keys: number): Promise<void> {
 
 async function obey(request: LoadRequest): Promise<void> {
   try {
-    if (request.type === 'load') {
-      await load(request.spec);
-      return;
-    }
-    await fill(request.endpoints, request.keys);
-    reply({ type: 'filled' });
+    if (request.type === 'load') return await load(request.spec);
+    if (request.type === 'role') return reply({ type: 'role', role: clients.node?.status().role });
+    if (request.type === 'fill') await fill(request.endpoints, request.keys);
+    else await clients.embed(request);
+    reply({ type: 'done' });
   } catch (error) {
     reply({ type: 'failed', message: messageOf(error) });
   }

@@ -10,8 +10,9 @@ import {
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
+import type { HoldfastNode } from '../../src/index.ts';
 import { library } from './library.ts';
-import type { LoadSpec } from './load-spec.ts';
+import type { LoadRequest, LoadSpec } from './load-spec.ts';
 
 type Wanted = Pick<LoadSpec, 'endpoints' | 'route' | 'login'> & { readonly connections: number };
 
@@ -23,8 +24,18 @@ export class Clients {
   readonly #guests: HoldfastClient[] = [];
   readonly #users: HoldfastClient[] = [];
   readonly #staying: RegistryClient[] = [];
+  /** The replica that this process embeds, if any. */
+  node: HoldfastNode | undefined;
+
+  async embed({ discover, listen, path }: LoadRequest & { type: 'embed' }): Promise<void> {
+    const store = new library.FileLogStore({ path });
+    const options = { discover, listen, create: true, store, log: () => undefined };
+    const registry = { requestTimeout: TIMEOUT_MS };
+    this.node = await library.Holdfast.start({ ...options, registry });
+  }
 
   async of({ endpoints, route, login, connections }: Wanted): Promise<Registry[]> {
+    if (this.node !== undefined) return [this.node.registry];
     if (route === 'any') return this.#stayingAt(endpoints, connections);
     const following = login === undefined ? this.#guests : this.#users;
     while (following.length < connections) {

@@ -1,9 +1,8 @@
-/** The client library of a client process: the module that its first argument names, or ours. */
+/**
+ * The library of a client process: the module that its first argument names. A process that embeds
+ * no replica gets `holdfast/client`, which has only a part of these exports.
+ */
 import { pathToFileURL } from 'node:url';
-import type * as Client from '../../src/client/index.ts';
+import type * as Library from '../../src/index.ts';
 
-const [, , entry] = process.argv;
-
-export const library: typeof Client = await (entry === undefined
-  ? import('../../src/client/index.ts')
-  : import(pathToFileURL(entry).href));
+export const library: typeof Library = await import(pathToFileURL(process.argv[2]!).href);

@@ -41,6 +41,13 @@ export interface LoadSpec {
 /** To the client process. */
 export type LoadRequest =
   | { readonly type: 'load'; readonly spec: LoadSpec }
+  | {
+      readonly type: 'embed';
+      readonly discover: readonly string[];
+      readonly listen: string;
+      readonly path: string;
+    }
+  | { readonly type: 'role' }
   /** Puts this many keys. */
   | { readonly type: 'fill'; readonly endpoints: readonly string[]; readonly keys: number };
 
@@ -54,7 +61,8 @@ export type LoadReply =
   | { readonly type: 'over' }
   /** Sent when no call of the load is left. */
   | { readonly type: 'result'; readonly result: LoadResult; readonly figures: LoadFigures }
-  | { readonly type: 'filled' }
+  | { readonly type: 'role'; readonly role: string | undefined }
+  | { readonly type: 'done' }
   | { readonly type: 'failed'; readonly message: string };
 
 /** Figures that only some operations have; latencies in ms. */

@@ -52,8 +52,12 @@ export const COMPARISONS: readonly Comparison[] = [
   rate('linearizable gets', 'get', '1 in flight'),
   rate('linearizable gets', 'get', '100 in flight', [3.6, 8]),
   rate('linearizable gets', 'get', '1,000 in flight', [3.9, 8]),
+  ...['1 in flight', '100 in flight', '1,000 in flight'].flatMap((point) => [
+    rate('durable puts of an embedded follower', 'embedded-put', point),
+    rate('linearizable gets of an embedded follower', 'embedded-get', point),
+  ]),
   compare('first 500 puts, processor time in ms', ['cold', 'first 500 puts', 'cpuMs'], [2.5, 1]),
-  compare('idle node, % of a core', ['idle', 'idle', 'percent'], [1.5, 1]),
+  compare('idle node, % of a core', ['idle', 'idle', 'percent'], [1, 0.5]),
   compare(
     "loading 1 GB of 4 kB values through etcd's API, processor time in s",
     ['large', 'load 1,000 MB', 'cpuSeconds'],

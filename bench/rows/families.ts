@@ -1,6 +1,7 @@
 /** All families of rows, in the order in which they run. */
 import { closedGets, closedPuts } from './closed.ts';
 import { cold } from './cold.ts';
+import { embeddedGets, embeddedPuts } from './embedded.ts';
 import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
 import { failover } from './failover.ts';
@@ -25,6 +26,8 @@ export const FAMILIES: readonly Family[] = [
   put,
   apart,
   get,
+  embeddedPuts,
+  embeddedGets,
   locks,
   cold,
   idle,

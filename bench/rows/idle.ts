@@ -1,20 +1,21 @@
 /** Measures the processor time of nodes that have no client. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { startEmbedded } from '../clusters/embedded-cluster.ts';
 import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/rounds.ts';
 import { contest, type Bench, type Family } from './family.ts';
-import { etcdAsPeer, systemsOf, type System } from './systems.ts';
+import { etcdAsPeer, systemsOf, type Servers } from './systems.ts';
 
 const NODES = 3;
 /** V8 shrinks its heap in the first seconds after a start, which is not part of being idle. */
 const USUAL = { label: 'idle', settleMs: 15_000, windowMs: 4_000 };
 const QUICK = { label: 'idle, just started', settleMs: 1_000, windowMs: 1_000 };
 
-async function start(
-  system: System,
+function contestant(
+  name: string,
+  servers: Pick<Servers, 'cpuMs' | 'stop'>,
   { settleMs, windowMs }: typeof USUAL,
-): Promise<Contestant<Point>> {
-  const servers = await system.start(NODES);
+): Contestant<Point> {
   const settled = sleep(settleMs);
   const measure = async (): Promise<Figures> => {
     await settled;
@@ -23,18 +24,23 @@ async function start(
     const cpuMs = (await servers.cpuMs()) - before;
     return { percent: (100 * cpuMs) / (performance.now() - began) / NODES };
   };
-  return { name: system.name, measure, stop: () => servers.stop() };
+  return { name, measure, stop: () => servers.stop() };
 }
 
 function run(bench: Bench): Promise<void> {
   const point = bench.options.quick ? QUICK : USUAL;
-  const entrants = systemsOf(bench).map((system) => () => start(system, point));
-  return contest(bench, 'idle', [point], entrants);
+  const embedded = async (): Promise<Contestant<Point>> =>
+    contestant('file', await startEmbedded(), point);
+  const servers = systemsOf(bench).map((system) => async () => {
+    const name = system.name === 'etcd' ? 'etcd' : `${system.name}, serve`;
+    return contestant(name, await system.start(NODES), point);
+  });
+  return contest(bench, 'idle', [point], [embedded, ...servers]);
 }
 
 export const idle: Family = {
   name: 'idle',
-  about: 'processor time of an idle node, as the mean of three',
+  about: 'processor time of an idle node, embedded or as `holdfast serve`, as the mean of three',
   columns: [{ figure: 'percent', title: '% of a core', digits: 2 }],
   headline: 'percent',
   peerOf: etcdAsPeer,

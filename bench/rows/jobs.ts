@@ -9,6 +9,7 @@ import type { JobsRequest, JobsSpec } from '../jobs/spec.ts';
 import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/rounds.ts';
 import { cpuMsOfAll } from '../measure/usage.ts';
+import { measured } from '../package.ts';
 import { adopt, end, makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { contest, type Bench, type Family } from './family.ts';
 
@@ -49,7 +50,7 @@ async function start(system: JobsSpec['system'], isQuick: boolean): Promise<Cont
   const addresses = ports.map((port) => `127.0.0.1:${port}`);
   const servers = system === 'bullmq' ? [await startRedis(directory, ports[0]!)] : [];
   const children = ports.map((_, number) => {
-    const spec: JobsSpec = { system, addresses, number, directory };
+    const spec: JobsSpec = { system, addresses, number, directory, library: measured().library };
     return adopt(fork(PROGRAM, [JSON.stringify(spec)]));
   });
   await Promise.all(children.map(responseOf));

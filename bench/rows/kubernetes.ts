@@ -12,6 +12,7 @@ import type { Figures } from '../measure/figures.ts';
 import { cpuMsOfAll } from '../measure/usage.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';
+import { measured } from '../package.ts';
 import { contest, stateless, type Bench, type Family } from './family.ts';
 import { etcdAsPeer } from './systems.ts';
 
@@ -35,7 +36,7 @@ interface StartedStore {
 type StartStore = (programs: Programs) => Promise<StartedStore>;
 
 async function startOurs(programs: Programs): Promise<StartedStore> {
-  const store = await Nodes.prepare(programs, 'nodes', 3);
+  const store = await Nodes.prepare(programs, 'nodes', 3, measured().cli);
   await store.start();
   return { store, pids: () => store.cluster.ids.map((id) => store.cluster.pid(id)) };
 }

@@ -74,7 +74,7 @@ test('the comparisons show who is ahead, and no ratio where etcd has failed', ()
     '| durable puts a second, 100 in flight | 40,000 | 10,000 | 4.0x | Holdfast |',
     '| idle node, % of a core | 2.25 | 0.90 | 2.5x | etcd |',
   ]);
-  assert.match(goalTable(rows), /idle node.* 2\.50x +1\.50x +1\.00x +missed/);
+  assert.match(goalTable(rows), /idle node.* 2\.50x +1\.00x +0\.50x +missed/);
 });
 
 test('less is better for some goals', () => {

@@ -142,6 +142,7 @@ export class Nodes implements Store {
     { directory, guard }: Programs,
     name: string,
     count: number,
+    cli: string = CLI,
   ): Promise<Nodes> {
     const file = (base: string): string => join(directory, base);
     const cluster = await ProcessCluster.prepare({
@@ -149,6 +150,7 @@ export class Nodes implements Store {
       store: 'file',
       directory: file(name),
       guard,
+      cliOf: () => cli,
       serveArguments: ['--tls-ca', file('etcd-ca.pem')],
       argumentsOf: (id) => ['--tls-cert', file(`${id}.pem`), '--tls-key', file(`${id}.key`)],
       lastArguments: () => nodes.serveOptions,

@@ -9,15 +9,14 @@ import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { satisfies } from 'semver';
+import { installNode, NODE_VERSION } from '../../dist/bench/other-node.js';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const modules = join(checkout, 'node_modules');
-const PACKAGE = `node-${process.platform}-${process.arch}`;
 const [version = '', ...parts] = process.argv.slice(2);
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-node-'));
 process.once('exit', () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
-const home = join(directory, 'node_modules', PACKAGE);
 const copy = join(directory, 'checkout');
 const ending = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => ending.abort());
@@ -41,19 +40,6 @@ async function run(cwd, command, args, { env = process.env, isShown = false } = 
   return { code, output };
 }
 
-/** Installs the wanted version in the temporary directory, and returns its exact number. */
-async function installNode() {
-  const options = ['--prefix', directory, '--no-save', '--no-audit', '--no-fund'];
-  const { code, output } = await run(directory, 'npm', [
-    'install',
-    ...options,
-    `${PACKAGE}@${version}`,
-  ]);
-  if (output.includes('ETARGET')) throw new Error(`there is no Node.js ${version} in ${PACKAGE}`);
-  if (code !== 0) throw new Error(`npm could not install ${PACKAGE}@${version}:\n${output}`);
-  return JSON.parse(readFileSync(join(home, 'package.json'), 'utf8')).version;
-}
-
 /** Copies the checkout as it is, without the driver that was compiled for the present version. */
 function copyCheckout() {
   const compiled = join('better-sqlite3', 'build');
@@ -69,11 +55,12 @@ function copyCheckout() {
 }
 
 async function main() {
-  if (!/^\d+(\.\d+){0,2}$/.test(version)) {
+  if (!NODE_VERSION.test(version)) {
     throw new Error(`VERSION is a number such as 26 or 20.19.0, not '${version}'`);
   }
   if (!existsSync(modules)) throw new Error('run `npm ci` first');
-  const exact = await installNode();
+  const home = installNode(version, directory);
+  const exact = JSON.parse(readFileSync(join(home, 'package.json'), 'utf8')).version;
   const { engines } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const isSupported = satisfies(exact, engines.node);
   console.log(`Node.js ${exact}${isSupported ? '' : `, which is not supported: ${engines.node}`}`);
