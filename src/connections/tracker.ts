@@ -179,7 +179,7 @@ export class ConnectionTracker implements ConnectionOwner {
     this.#pending.delete(connection);
     this.#clients.delete(connection);
     this.#hanging.delete(connection);
-    if (this.#all.size > 0) return;
+    if (this.#hasDeadlines) return;
     clearTimeout(this.#timer);
     this.#timer = undefined;
   }
@@ -218,8 +218,13 @@ export class ConnectionTracker implements ConnectionOwner {
     ];
   }
 
+  /** Peers need no check: the transport watches them. */
+  get #hasDeadlines(): boolean {
+    return this.#pending.size + this.#clients.size > 0;
+  }
+
   #scheduleCheck(): void {
-    if (this.#timer !== undefined || this.#all.size === 0) return;
+    if (this.#timer !== undefined || !this.#hasDeadlines) return;
     const plannedAt = machineClock.now();
     this.#timer = setTimeout(() => {
       this.#timer = undefined;

@@ -87,6 +87,10 @@ export class Lifecycle {
     return this.#runtime.instruments;
   }
 
+  get isIdle(): boolean {
+    return this.#phase === 'running' && this.#progress.mainLoop?.isIdle === true;
+  }
+
   get storeId(): string {
     return this.#progress.storeId;
   }

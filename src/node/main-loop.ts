@@ -27,6 +27,10 @@ const FOLLOWER_SLEEP_MS = 120;
  * that timeout is short. It may always sleep for `LEADER_SLEEP_MS`.
  */
 const FOLLOWER_SLEEP_SHARE = 0.3;
+/** A node is idle once it has had a leader, and handled nothing but heartbeats, for this long. */
+const IDLE_AFTER_MS = 1_000;
+/** The least time between two ticks of an idle node's parts. Their deadlines may be this late. */
+const IDLE_TICK_MS = 250;
 
 interface Arrival {
   readonly message: PeerMessage;
@@ -38,6 +42,8 @@ export class MainLoop {
   readonly #scheduler: LoopScheduler;
   readonly #hooks: MainLoopHooks;
   #tickedAt: number;
+  #activeAt: number;
+  #partsTickedAt = -Infinity;
   readonly #messages: MessageLogger;
   #inbox: Arrival[] = [];
   #lostPeers: NodeId[] = [];
@@ -50,7 +56,7 @@ export class MainLoop {
     this.#scheduler = scheduler;
     this.#hooks = hooks;
     const { environment } = engine.context.runtime;
-    this.#tickedAt = environment.now();
+    this.#tickedAt = this.#activeAt = environment.now();
     this.#messages = new MessageLogger(environment);
   }
 
@@ -58,7 +64,16 @@ export class MainLoop {
     this.#inbox.push({ message, peer });
     this.#engine.peers.alive(peer);
     this.#engine.peers.positions.received(message, peer);
-    this.#scheduler.schedule();
+    const isHeartbeat = message.type === 'heartbeatRequest' || message.type === 'heartbeatResponse';
+    if (!isHeartbeat) this.#activeAt = this.#tickedAt;
+    // An idle node has no other arrivals to batch this one with.
+    if (this.isIdle) this.#scheduler.run();
+    else this.#scheduler.schedule();
+  }
+
+  get isIdle(): boolean {
+    const hasLeader = this.#engine.raft.leader !== undefined;
+    return hasLeader && this.#tickedAt - this.#activeAt >= IDLE_AFTER_MS;
   }
 
   /**
@@ -160,8 +175,21 @@ export class MainLoop {
       if (hasStalled) this.#markPeersAlive();
       raft.tick();
     }
-    for (const part of this.#engine.parts) part.tick?.(now);
-    for (const part of this.#engine.parts) part.expire?.(now);
+    this.#tickParts(now);
+  }
+
+  #tickParts(now: number): void {
+    const { raft, clock, leaderSide, parts } = this.#engine;
+    if (raft.leader === undefined || this.#hasWaiting()) this.#activeAt = now;
+    if (this.isIdle && now - this.#partsTickedAt < IDLE_TICK_MS) {
+      // Cluster time must not skip a tick, and sessions, keys and timers must expire on time.
+      if (raft.role === 'leader') clock.stamp();
+      if (leaderSide.idleMs <= 0) leaderSide.tick();
+      return;
+    }
+    this.#partsTickedAt = now;
+    for (const part of parts) part.tick?.(now);
+    for (const part of parts) part.expire?.(now);
   }
 
   /**
@@ -268,6 +296,7 @@ export class MainLoop {
     const { repair, snapshotReceiver } = this.#engine;
     // Encode the entries once, so that the same bytes are sent and stored.
     if (output.persist !== undefined) {
+      this.#activeAt = this.#tickedAt;
       encodeRecords(output.persist.entries);
       this.#engine.proposals.encoded(output.persist.entries);
     }

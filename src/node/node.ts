@@ -79,6 +79,10 @@ class HoldfastNode implements RaftNode {
     return this.#lifecycle.engine?.raft.membership.members;
   }
 
+  get isIdle(): boolean {
+    return this.#lifecycle.isIdle;
+  }
+
   get autopilot(): AutopilotCalls | undefined {
     const { engine, phase } = this.#lifecycle;
     return phase === 'running' ? engine?.autopilot : undefined;

@@ -22,6 +22,8 @@ import { Absence, isSoleSurvivor, partnersOf } from './sole-survivor.ts';
  */
 const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
+/** The interval while its node is an idle follower. The leader knows from Raft that it is alive. */
+const IDLE_OFFER_MS = 2_000;
 /**
  * After this fraction of the hand-over time, a leaving replica reports the state `late`. The leader
  * then replaces it without waiting for all successors to catch up.
@@ -74,6 +76,7 @@ export class Replica {
    */
   #unblockedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
+  #hadLeader = false;
   #cancelTimer: () => void = () => undefined;
   #isOver = false;
 
@@ -241,6 +244,7 @@ export class Replica {
     const nowMs = this.#host.environment.now();
     const leaving = this.#leaving;
     let state: Offer['state'] = 'up';
+    const { ready, role } = this.#slot.status() ?? {};
     if (leaving) state = nowMs - leaving.sinceMs >= LATE_SHARE * leaving.forMs ? 'late' : 'leaving';
     return {
       id,
@@ -251,9 +255,9 @@ export class Replica {
       clusterId: this.clusterId,
       uptimeMs: nowMs - this.#startedAtMs,
       readyMs: this.#readyAtMs === undefined ? undefined : nowMs - this.#readyAtMs,
-      isFilled: this.#slot.status()?.ready === true,
+      isFilled: ready === true,
       hasStoreFailed: this.#slot.raft?.hasStoreFailed,
-      isLeader: this.#slot.status()?.role === 'leader',
+      isLeader: role === 'leader',
     };
   }
 
@@ -262,6 +266,20 @@ export class Replica {
     if (this.#isOver) return;
     const nowMs = this.#host.environment.now();
     if (this.#memberAddresses().length > 1) this.#hadOthersAtMs = nowMs;
+    const follows = this.#isCalm && this.#search.leader !== undefined;
+    const isIdle = follows && this.#slot.raft?.isIdle === true;
+    if (!isIdle || nowMs - this.#placedAtMs >= IDLE_OFFER_MS) this.#advance(nowMs);
+    if (this.#isOver) return;
+    const pauseMs = this.#isCalm ? OFFER_MS : QUICK_OFFER_MS;
+    this.#cancelTimer = this.#host.environment.setTimer(pauseMs, () => this.#tick());
+  }
+
+  get #isCalm(): boolean {
+    const isReady = this.#readyAtMs !== undefined && this.#leaving === undefined;
+    return isReady && this.#placement?.waitsFor === '' && this.#hadLeader;
+  }
+
+  #advance(nowMs: number): void {
     const own = this.#slot.raft?.autopilot;
     const placement = own?.place(this.#offer());
     if (placement === undefined) {
@@ -281,14 +299,7 @@ export class Replica {
     if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
     else if (this.#readyAtMs === undefined) this.#wait(hasLeader, surveys);
     else if (!this.#cluster.isSurveying) this.#slot.remember(this.clusterId);
-    const isCalm =
-      this.#readyAtMs !== undefined &&
-      this.#leaving === undefined &&
-      this.#placement?.waitsFor === '' &&
-      hasLeader;
-    const pauseMs = isCalm ? OFFER_MS : QUICK_OFFER_MS;
-    if (this.#isOver) return;
-    this.#cancelTimer = this.#host.environment.setTimer(pauseMs, () => this.#tick());
+    this.#hadLeader = hasLeader;
   }
 
   #responded(response: OfferResponse): boolean {

@@ -8,19 +8,23 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-/** Calls of functions in `src`, messages between nodes, syncs, and bytes written to the stores. */
+/**
+ * Calls of functions in `src`, messages between nodes, syncs, bytes written to the stores, and
+ * timers that fire. `test/transport/tcp-idle.test.ts` has the budget of idle connections.
+ */
 const BUDGETS = {
-  'put, alone': { calls: 4280, messages: 4, syncs: 3, bytes: 973 },
+  'put, alone': { calls: 4320, messages: 4, syncs: 3, bytes: 973 },
   'put, under load': { calls: 1050, messages: 0.04, syncs: 0.03, bytes: 865 },
-  'get, alone': { calls: 1530, messages: 2.11, syncs: 0, bytes: 0 },
+  'get, alone': { calls: 1550, messages: 2.11, syncs: 0, bytes: 0 },
   'get, under load': { calls: 389, messages: 0.02, syncs: 0, bytes: 0 },
-  'lock, alone': { calls: 8790, messages: 8.06, syncs: 6, bytes: 407 },
+  'lock, alone': { calls: 8870, messages: 8.06, syncs: 6, bytes: 407 },
   'lock, under load': { calls: 2190, messages: 0.088, syncs: 0.06, bytes: 173 },
+  'idle second': { calls: 27_900, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
 };
 /** It holds in both directions, so that a gain does not become room for a later loss. */
 const TOLERANCE = 0.03;
 
-test('a put, a get and a lock cost what their budgets say', async () => {
+test('a put, a get, a lock and an idle second cost what their budgets say', async () => {
   const program = fileURLToPath(new URL('count.js', import.meta.url));
   const costs = JSON.parse((await promisify(execFile)(process.execPath, [program])).stdout);
   assert.deepEqual(Object.keys(costs), Object.keys(BUDGETS));

@@ -15,6 +15,7 @@ const OPERATIONS: Record<string, (registry: Registry, key: string) => Promise<un
   get: (registry, key) => registry.get(key),
   lock: async (registry, key) => await (await registry.lock(key)).unlock(),
 };
+const IDLE_SECONDS = 20;
 const LISTED = 40;
 
 // V8 counts the calls only of code that is loaded afterwards.
@@ -22,7 +23,7 @@ const inspector = new Session();
 inspector.connect();
 await inspector.post('Profiler.enable');
 await inspector.post('Profiler.startPreciseCoverage', { callCount: true });
-const { startCluster, totals, world } = await import('./counted-cluster.ts');
+const { startCluster, timers, totals, world } = await import('./counted-cluster.ts');
 const registry = await startCluster();
 
 /** Returns the calls of each function in `src` since the last time. */
@@ -45,22 +46,31 @@ async function run(operation: string, inFlight: number, rounds: number): Promise
 }
 
 const costs: Record<string, Record<string, number>> = {};
+
+/** Records what one of `count` operations costs, which `work` carries out. */
+async function measure(name: string, count: number, work: () => Promise<unknown>): Promise<void> {
+  await takeCalls();
+  Object.assign(totals, { messages: 0, syncs: 0, bytes: 0 });
+  timers.fired = 0;
+  await work();
+  const functions = await takeCalls();
+  const each = (total: number): number => Number((total / count).toPrecision(3));
+  const calls = functions.reduce((sum, [, times]) => sum + times, 0);
+  const figures = Object.entries({ calls, ...totals, timers: timers.fired });
+  costs[name] = Object.fromEntries(figures.map(([figure, total]) => [figure, each(total)]));
+  if (name !== process.argv[2]) return;
+  const most = functions.toSorted((a, b) => b[1] - a[1]).slice(0, LISTED);
+  for (const [what, times] of most) console.log(each(times), what);
+}
+
 for (const operation of Object.keys(OPERATIONS)) {
   for (const [load, { inFlight, rounds }] of Object.entries(LOADS)) {
     await run(operation, inFlight, 2);
-    await takeCalls();
-    Object.assign(totals, { messages: 0, syncs: 0, bytes: 0 });
-    await run(operation, inFlight, rounds);
-    const functions = await takeCalls();
-    const each = (total: number): number => Number((total / inFlight / rounds).toPrecision(3));
-    const calls = functions.reduce((sum, [, count]) => sum + count, 0);
-    const name = `${operation}, ${load}`;
-    costs[name] = Object.fromEntries(
-      Object.entries({ calls, ...totals }).map(([figure, total]) => [figure, each(total)]),
+    await measure(`${operation}, ${load}`, inFlight * rounds, () =>
+      run(operation, inFlight, rounds),
     );
-    if (name !== process.argv[2]) continue;
-    const most = functions.toSorted((a, b) => b[1] - a[1]).slice(0, LISTED);
-    for (const [what, count] of most) console.log(each(count), what);
   }
 }
+await world.run(5_000);
+await measure('idle second', IDLE_SECONDS, () => world.run(1_000 * IDLE_SECONDS));
 if (process.argv[2] === undefined) console.log(JSON.stringify(costs));

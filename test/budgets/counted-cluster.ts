@@ -23,6 +23,8 @@ const HOP_MS = 0.05;
 export const world: World = new World();
 /** The counts of all nodes together. */
 export const totals = { messages: 0, syncs: 0, bytes: 0 };
+/** The timers of all nodes that have fired. */
+export const timers = { fired: 0 };
 
 class CountedDisk extends SimulatedDisk {
   override commit(change: BlockChange): void {
@@ -55,7 +57,13 @@ const network = new MemoryNetwork({
 
 function start(id: NodeId): { node: RaftNode; service: Service; life: SimulatedProcess } {
   const life = new SimulatedProcess(world, id);
+  const setTimer = life.setTimer.bind(life);
   Object.assign(life, { logsDebug: false });
+  life.setTimer = (delayMs, callback) =>
+    setTimer(delayMs, () => {
+      timers.fired += 1;
+      callback();
+    });
   const application = registryApplication({});
   const address = PEERS.get(id)!;
   const node = createNode({

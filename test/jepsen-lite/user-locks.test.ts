@@ -167,7 +167,9 @@ test('[KIT-652] a pause outlasts TTL, lock delay and the time of faults, and rep
   assert.equal(failure?.violation.message, 'an update was lost', summary);
   const [pause, ...others] = failure.record.faults;
   assert.deepEqual([pause?.fault.type, others], ['holderPause', []]);
-  assert.ok(pause!.toMs - pause!.fromMs > 6_000);
+  // The TTL counts from the last renewal, which is at most a third of it before the pause.
+  const renewedMs = Math.max(failure.record.history[0]!.call / 1e6, pause!.fromMs - 1_000);
+  assert.ok(pause!.toMs - renewedMs > 6_000);
   const again = await simulate({ ...options, replay: failure.path });
   assert.equal(again.failure?.record.traceHash, failure.record.traceHash);
 });

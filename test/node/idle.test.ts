@@ -10,16 +10,14 @@ const HEARTBEATS = 100;
 /** How many loop iterations each node runs during `HEARTBEATS` heartbeat intervals. */
 async function turnsOf(cluster: Cluster): Promise<Map<string, number>> {
   const turns = new Map<string, number>();
-  // An idle node defers nothing but its loop iterations.
-  for (const { id, life } of cluster.running()) {
-    const defer = life.defer.bind(life);
+  // An idle node flushes its transport once in each loop iteration.
+  for (const { id, transport } of cluster.running()) {
+    const flush = transport.flush.bind(transport);
     turns.set(id, 0);
-    Object.assign(life, {
-      defer: (callback: () => void) => {
-        turns.set(id, turns.get(id)! + 1);
-        defer(callback);
-      },
-    });
+    transport.flush = () => {
+      turns.set(id, turns.get(id)! + 1);
+      flush();
+    };
   }
   await cluster.world.run(HEARTBEATS * defaultSettings.heartbeatMs);
   return turns;
@@ -45,6 +43,22 @@ test('[NODE-83] a node that leads alone takes one turn in each heartbeat interva
   const turns = await turnsOf(cluster);
   const count = turns.get('a')!;
   assert.ok(count > 0.9 * HEARTBEATS && count < 1.1 * HEARTBEATS, String(count));
+});
+
+test('[NODE-83] a node is idle a second after its last work, and only with a leader', async () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const leader = await cluster.startAll();
+  const idle = (): unknown[] => cluster.running().map(({ node }) => node.isIdle);
+  await cluster.world.run(2_000);
+  assert.deepEqual(idle(), [true, true, true]);
+  leader.node.propose(bytes('work'), () => {});
+  await cluster.world.run(900);
+  assert.deepEqual(idle(), [false, false, false]);
+  await cluster.world.run(500);
+  assert.deepEqual(idle(), [true, true, true]);
+  for (const { id } of cluster.running()) if (id !== leader.id) await cluster.crash(id);
+  await cluster.world.run(defaultSettings.electionTimeoutMs + defaultSettings.tickMs);
+  assert.deepEqual(idle(), [false]);
 });
 
 test('[NODE-19] what the leader side names a time for is proposed within a tick', async () => {

@@ -29,6 +29,7 @@ test('[SESS-9] a new leader gives every session its full TTL from its election o
   const rig = new Leader();
   const [short, long] = [rig.open(1000), rig.open(5000)];
   rig.machine.leaderSide.elected(100_000);
+  assert.equal(rig.machine.leaderSide.nextDueAt, 101_000, 'an idle leader wakes for it');
   assert.equal(rig.due(100_999), undefined);
   assert.deepEqual(rig.due(101_000), { type: 'expireSessions', sessions: [short] });
   assert.deepEqual(rig.due(105_000), { type: 'expireSessions', sessions: [short, long] });

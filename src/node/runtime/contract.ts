@@ -442,6 +442,8 @@ export interface RaftNode {
   unreplayed?(): AsyncIterable<readonly Entry[]>;
   /** The members by id. A new object after each change. Absent: not known. */
   readonly members?: Membership['members'] | undefined;
+  /** Whether the node has had a leader, and handled nothing but heartbeats, for a second. */
+  readonly isIdle?: boolean;
   /**
    * The calls for replicas. Absent without the option `autopilot`, and until this node is running.
    */

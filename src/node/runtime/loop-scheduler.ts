@@ -61,7 +61,7 @@ export class LoopScheduler {
   post(completion: () => void): void {
     if (this.#stopped) return;
     this.#completions.push(completion);
-    if (!this.#running) this.#run();
+    this.run();
   }
 
   schedule(): void {
@@ -69,7 +69,7 @@ export class LoopScheduler {
     this.#scheduled = true;
     this.#environment.defer(() => {
       this.#scheduled = false;
-      this.#run();
+      this.run();
     });
   }
 
@@ -114,7 +114,8 @@ export class LoopScheduler {
     });
   }
 
-  #run(): void {
+  /** Runs an iteration at once, unless one is running. */
+  run(): void {
     if (this.#running || this.#stopped) return;
     this.#running = true;
     try {

@@ -173,13 +173,12 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * The cluster time at which the next key or timer expires; see `LeaderSide`. Sessions are left
-   * out: they are ended within a fraction of a second anyway.
+   * The cluster time at which the next key, timer or session expires; see `LeaderSide`.
    */
   get nextDueAt(): number {
     const { store, nextDatedAt, machines } = this.#state();
     if (machines.digests.diverged.has(REGISTRY)) return Infinity;
-    return Math.min(store.expiry.nextAt, nextDatedAt);
+    return Math.min(store.expiry.nextAt, nextDatedAt, this.leases.nextDueAt);
   }
 
   due(time: number, cluster: ClusterView = this.#localView): Uint8Array | undefined {

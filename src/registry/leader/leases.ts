@@ -187,6 +187,11 @@ export class SessionLeases {
     return encodeCommand(BARE_HEADER, { type: 'tick' });
   }
 
+  /** The earliest cluster time at which a session may expire. */
+  get nextDueAt(): number {
+    return this.#queue.first?.queuedAt ?? Infinity;
+  }
+
   /** The sessions to expire. One that still exists after `PROPOSE_AGAIN_MS` is proposed again. */
   #overdue(time: number): SessionId[] {
     const { sessions } = this.#state().store;

@@ -6,6 +6,7 @@ import { closeSync, openSync } from 'node:fs';
 import { lacksDescriptors } from '../../base/index.ts';
 import { descriptorLimit } from '../../connections/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
+import { untilCheck } from './check-time.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
 /** While no descriptor is free, the warning is repeated after this many checks. */
@@ -28,7 +29,8 @@ export class DescriptorWatch {
   }
 
   #plan(): void {
-    this.#cancelTimer = this.#environment.setTimer(CHECK_INTERVAL_MS, () => {
+    const delayMs = untilCheck(this.#environment, CHECK_INTERVAL_MS);
+    this.#cancelTimer = this.#environment.setTimer(delayMs, () => {
       this.#check();
       this.#plan();
     });

@@ -22,7 +22,7 @@ import { isSameStore, duplicateNodeRejection } from '../duplicate-node.ts';
 import { LivenessCheck } from './liveness-check.ts';
 import type { Introduction } from './inbound-handshake.ts';
 import type { TcpLimits } from './options.ts';
-import { untilPing } from './ping-time.ts';
+import { untilCheck } from './check-time.ts';
 import type { PeerVerifier } from './peer-verifier.ts';
 import type { RejectionLog } from './rejection-log.ts';
 
@@ -153,11 +153,11 @@ export class InboundStreams {
   #receive(introduction: Introduction, peer: PeerIdentity, own: PeerIdentity): void {
     const { socket, hello, decoder, remote } = introduction;
     const { version } = hello;
-    const { limits, handlers } = this.#options;
+    const { environment, limits, handlers } = this.#options;
     const name = streamName(hello.streamKind, peer);
     const livenessCheck = new LivenessCheck(
       (frame) => socket.write(frame),
-      (delayMs, callback) => this.#options.environment.setTimer(delayMs, callback),
+      (delayMs, callback) => environment.setTimer(delayMs, callback),
     );
     const stream = { socket, peer, livenessCheck };
     // The peer has reconnected, so its earlier stream is dead, even if the socket still looks open.
@@ -165,12 +165,24 @@ export class InboundStreams {
     this.#streams.set(name, stream);
     decoder.maxFrameBytes = limits.maxFrameBytes;
     const stopWatching = this.#watch(socket);
+    let pongDueAt = -Infinity;
+    // Any bytes get a pong, at most one in an interval: a ping may wait behind a large frame.
+    const respond = (): void => {
+      const now = environment.now();
+      if (now < pongDueAt) return;
+      pongDueAt = now + limits.pingIntervalMs;
+      socket.write(PONG);
+    };
     receiveFrames(socket, decoder, {
       frame: (frame) => {
+        respond();
         if (frame.kind === FrameKind.pong) livenessCheck.onResponse(frame.head);
         else this.#handle(frame, peer, { from: peer.id, to: own.id, version });
       },
-      partial: () => handlers.arriving?.(peer),
+      partial: () => {
+        respond();
+        handlers.arriving?.(peer);
+      },
       closed: (reason) => {
         stopWatching();
         if (this.#streams.get(name) === stream) {
@@ -194,27 +206,25 @@ export class InboundStreams {
   }
 
   /**
-   * Runs the keepalive of an inbound stream, and returns a function that stops it. Sends a pong in
-   * every interval in which any bytes arrived, and closes the stream after a long silence. Pings
-   * get no individual response, since a ping may wait behind a large frame.
+   * Closes the stream after twice as much silence as the dialing node tolerates, which should time
+   * out first and log why. It counts checks, so that a stall of this process is no silence of the
+   * peer. Returns a function that stops it.
    */
   #watch(socket: Socket): () => void {
     const { environment, limits } = this.#options;
+    const intervalMs = 2 * limits.pingIntervalMs;
     let seenBytes = socket.bytesRead;
     let silentIntervals = 0;
     const check = (): void => {
       silentIntervals = socket.bytesRead === seenBytes ? silentIntervals + 1 : 0;
       seenBytes = socket.bytesRead;
-      if (silentIntervals === 0) socket.write(PONG);
-      // Tolerate twice as much silence as the dialing node, which should time out first and log
-      // why.
-      if (silentIntervals <= 2 * limits.missedPings) {
-        cancel = environment.setTimer(untilPing(environment, limits), check);
+      if (silentIntervals < limits.missedPings) {
+        cancel = environment.setTimer(untilCheck(environment, intervalMs), check);
         return;
       }
-      connectionOf(socket).cut('idle', `silent for ${silentIntervals * limits.pingIntervalMs} ms`);
+      connectionOf(socket).cut('idle', `silent for ${silentIntervals * intervalMs} ms`);
     };
-    let cancel = environment.setTimer(untilPing(environment, limits), check);
+    let cancel = environment.setTimer(untilCheck(environment, intervalMs), check);
     return () => cancel();
   }
 }

@@ -17,7 +17,7 @@ export interface TcpLimits {
   readonly maxSnapshotQueueBytes: number;
   readonly connectTimeoutMs: number;
   readonly handshakeTimeoutMs: number;
-  /** How often each side of a peer's stream sends a keepalive. */
+  /** The shortest time between two keepalives of one side of a peer's stream. */
   readonly pingIntervalMs: number;
   /**
    * The dialing side closes a stream after this many times `pingIntervalMs` without a keepalive.

@@ -21,7 +21,7 @@ import { LogOnce } from '../log-once.ts';
 import { dial } from './dial.ts';
 import { writeResponse } from './liveness-check.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
-import { untilPing } from './ping-time.ts';
+import { untilCheck } from './check-time.ts';
 import type { PeerVerifier } from './peer-verifier.ts';
 import { QueueLimit } from './queue-backpressure.ts';
 
@@ -78,7 +78,10 @@ export class OutboundStream {
   #state: State = { type: 'stopped' };
   /** The number of retries since the peer last sent a frame. It determines the backoff. */
   #retries = 0;
-  /** Pings sent since the last frame from the peer. */
+  /**
+   * The keepalive intervals that have ended since the last frame from the peer. A bulk stream
+   * starts below 0 until it is used, since the message stream shows that the peer is alive.
+   */
   #pending = 0;
   #cancelPing: () => void = () => undefined;
   /**
@@ -171,6 +174,7 @@ export class OutboundStream {
     const state = this.#state;
     if (state.type !== 'open' || !this.#queue.admits(state.writer.queuedBytes)) return;
     const { limits, handlers, id } = this.#options;
+    if (this.#pending < 0) this.#pending = 0;
     const bytes = encodePeerMessage(state.writer, message, state.version);
     if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
     this.#notice.log(
@@ -318,7 +322,8 @@ export class OutboundStream {
     { decoder, version }: { readonly decoder: FrameDecoder; readonly version: number },
     peer: PeerIdentity,
   ): void {
-    const { maxFrameBytes } = this.#options.limits;
+    const { streamKind } = this.#options;
+    const { maxFrameBytes, missedPings } = this.#options.limits;
     const writer = new FrameWriter(socket, { maxFrameBytes });
     this.#state = { type: 'open', socket, writer, version };
     this.#wasOpen = false;
@@ -328,7 +333,7 @@ export class OutboundStream {
     receiveFrames(socket, decoder, {
       // On this stream the peer sends only keepalives and liveness probes.
       frame: ({ kind, head }) => {
-        this.#pending = 0;
+        this.#pending = streamKind === 'bulk' ? -Math.floor(missedPings / 2) : 0;
         this.#retries = 0;
         if (kind === FrameKind.ping) this.#sendPong(head);
       },
@@ -348,7 +353,8 @@ export class OutboundStream {
 
   #schedulePing(): void {
     const { environment, limits } = this.#options;
-    this.#cancelPing = environment.setTimer(untilPing(environment, limits), () => this.#ping());
+    const delayMs = untilCheck(environment, limits.pingIntervalMs);
+    this.#cancelPing = environment.setTimer(delayMs, () => this.#ping());
   }
 
   #ping(): void {
@@ -360,9 +366,11 @@ export class OutboundStream {
       this.#closed(state.socket, `no sign of life for ${missedPings * pingIntervalMs} ms`);
       return;
     }
-    this.#pending++;
-    state.writer.begin();
-    state.writer.end(FrameKind.ping);
+    // The peer responds to any bytes, so a stream needs a ping only after a silent interval.
+    if (this.#pending++ > 0) {
+      state.writer.begin();
+      state.writer.end(FrameKind.ping);
+    }
     this.#schedulePing();
   }
 

@@ -59,6 +59,7 @@ export class NetworkService extends TestService {
         this.service.limits,
       ),
       environment: {
+        now: () => performance.now(),
         setTimer,
         defer: (callback) => void setImmediate(callback),
         random: () => 0.5,

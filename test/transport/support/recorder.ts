@@ -88,6 +88,7 @@ export class Recorder implements TransportHandlers {
 }
 
 export const systemEnvironment: TransportEnvironment = {
+  now: () => performance.now(),
   setTimer(delayMs, callback) {
     const timer = setTimeout(callback, delayMs);
     return () => clearTimeout(timer);
