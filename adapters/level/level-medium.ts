@@ -165,7 +165,7 @@ export class LevelMedium implements BlockMedium {
     if (state === 'store') return [];
     await this.#write([this.#put(recordKey('identity'), identity)]);
     endCreation(path, LAYOUT);
-    return state === 'absent' ? [] : ['an unfinished creation was begun anew'];
+    return state === 'absent' ? [] : ['an interrupted creation of the store was started again'];
   }
 
   /**

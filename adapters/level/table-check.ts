@@ -161,7 +161,7 @@ async function damageOfTable(
   if (read === undefined) return corruptDataError('entry', `table ${number} is missing`);
   const [name, table] = read;
   if (table.length !== bytes) {
-    return corruptDataError('entry', `${name} has ${table.length} bytes in place of ${bytes}`);
+    return corruptDataError('entry', `${name} has ${table.length} bytes instead of ${bytes}`);
   }
   try {
     return damageIn(table, name);

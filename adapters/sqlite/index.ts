@@ -40,7 +40,7 @@ function checkSynchronous(given: unknown = 'full'): 'full' | 'extra' {
   const value = String(given).toLowerCase();
   if (value === 'full' || value === '2') return 'full';
   if (value === 'extra' || value === '3') return 'extra';
-  const rule = `synchronous is full or extra, not '${String(given)}'`;
+  const rule = `synchronous must be full or extra, not '${String(given)}'`;
   const reason = 'without a sync for each write, a power cut loses acknowledged writes';
   throw new HoldfastError('invalid-argument', `SqliteLogStore: ${rule}: ${reason}`);
 }

@@ -140,7 +140,7 @@ function checkHeader(path: string): boolean {
   if (!isDatabase || header.readUInt32BE(68) !== APPLICATION_ID) {
     throw new HoldfastError(
       'data-directory',
-      `${path} is not a holdfast log store; name another file, or move it away`,
+      `${path} is not a holdfast log store; choose another file, or move it away`,
     );
   }
   const version = header.readUInt32BE(60);
@@ -150,7 +150,8 @@ function checkHeader(path: string): boolean {
   if (version !== LAYOUT_VERSION) {
     throw new HoldfastError(
       'data-directory',
-      `${path} has layout ${version}, not ${LAYOUT_VERSION}; use the program it is from`,
+      `${path} has layout ${version}, not ${LAYOUT_VERSION}; open it with the release that ` +
+        'wrote it',
     );
   }
   return true;
@@ -300,7 +301,7 @@ export class SqliteMedium implements BlockMedium {
       return;
     }
     const log = `${this.#options.path}-wal`;
-    const found = `the newest writes are in ${log}, which is missing: both files belong together`;
+    const found = `the newest writes are in ${log}, which is missing: restore both files together`;
     throw corruptDataError('entry', found);
   }
 

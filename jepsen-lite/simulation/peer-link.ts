@@ -166,9 +166,9 @@ export class PeerLink implements Link {
     const ownEnd = new ConnectionEnd(there.certificate, destroy);
     this.#ends = [theirEnd, ownEnd];
     const rejected = there.check(own, theirEnd);
-    if (rejected !== undefined) return `refused this node: ${rejected}`;
+    if (rejected !== undefined) return `rejected this node: ${rejected}`;
     const rejection = here.check(peer, ownEnd);
-    return rejection && `refused by this node: ${rejection}`;
+    return rejection && `rejected by this node: ${rejection}`;
   }
 
   /** Returns the reason if the handshake failed, else undefined. */
@@ -185,22 +185,22 @@ export class PeerLink implements Link {
     if (untrusted !== undefined) return untrusted;
     const theirView = { own: peer, peer: own, expected: undefined };
     const theirRejection = checkPeer({ ...theirView, admit: (one) => theirs.admit(one) });
-    if (theirRejection !== undefined) return `refused this node: ${theirRejection.reason}`;
+    if (theirRejection !== undefined) return `rejected this node: ${theirRejection.reason}`;
     const duplicate = this.#settleRival(target, theirs, own);
-    if (duplicate !== undefined) return `refused this node: ${duplicate}`;
+    if (duplicate !== undefined) return `rejected this node: ${duplicate}`;
     const unsound = theirs.refuseStore(own);
     if (unsound !== undefined) {
       this.#handlers.refused(unsound);
-      return `refused this node: ${unsound.reason}`;
+      return `rejected this node: ${unsound.reason}`;
     }
     const ownView = { own, peer, expected: { id: this.id, address: this.address } };
     const rejection = checkPeer({ ...ownView, admit: (one) => this.#handlers.admit(one) });
-    if (rejection !== undefined) return `refused by this node: ${rejection.reason}`;
+    if (rejection !== undefined) return `rejected by this node: ${rejection.reason}`;
     if (this.#network.rivalOf(peer, this.#owner) !== undefined) {
       return 'another process on its store is connected';
     }
     const older = this.#handlers.refuseStore(peer);
-    if (older !== undefined) return `refused by this node: ${older.reason}`;
+    if (older !== undefined) return `rejected by this node: ${older.reason}`;
     this.#session = { target, targetHandlers: theirs, sender: own };
     this.#owner.reached.add(target);
     // A node may be waiting for this handshake.

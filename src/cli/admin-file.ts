@@ -26,11 +26,13 @@ export async function readAdmin(file: string): Promise<Admin> {
   const text = await readText(file, 'admin file');
   // Skipped on Windows, where Node.js does not report a file's real permissions.
   if (process.platform !== 'win32' && (statSync(file).mode & OTHERS) !== 0) {
-    throw usageError(`others may use the admin file '${file}': run \`chmod 600\` on it first`);
+    throw usageError(
+      `other users can access the admin file '${file}': run \`chmod 600\` on it first`,
+    );
   }
   const [name = '', password = '', ...more] = text.split(/\r\n?|\n/);
   if (name === '' || password === '' || more.some((line) => line !== '')) {
-    throw usageError(`the admin file '${file}' has two lines: the name of a user, and a password`);
+    throw usageError(`the admin file '${file}' must have two lines: a user name, and a password`);
   }
   checkNewName('user', name);
   return { name, password: newPasswordOf({ text: password, origin: `in '${file}'` }) };
@@ -49,7 +51,7 @@ export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<vo
       const remedy = 'stop using --admin-file, and remove the file';
       node.log(
         'warn',
-        `user ${admin.name} got all rights and the password in --admin-file: ${remedy}`,
+        `user ${admin.name} was given all permissions and the password in --admin-file: ${remedy}`,
       );
       return;
     } catch (error) {
@@ -57,7 +59,7 @@ export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<vo
       // Stop retrying: `closed` means that the node has stopped.
       if (error.code === 'closed') return;
       if (error.message !== reason)
-        node.log('warn', `--admin-file has to wait: ${messageOf(error)}`);
+        node.log('warn', `--admin-file cannot be applied yet: ${messageOf(error)}`);
       reason = error.message;
     }
     await sleep(PAUSE_MS, undefined, { ref: false });

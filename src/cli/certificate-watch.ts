@@ -67,7 +67,7 @@ export class CertificateFiles {
   #failed(fault: string): void {
     if (fault === this.#fault && fault !== this.#reported) {
       this.#reported = fault;
-      this.#node.log('error', `${fault}; the present one stays in use, valid ${this.#end()}`);
+      this.#node.log('error', `${fault}; the current one stays in use, valid ${this.#end()}`);
     }
     this.#fault = fault;
   }

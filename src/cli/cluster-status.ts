@@ -18,7 +18,7 @@ export async function newestStatus(target: ConnectOptions): Promise<StatusReport
   const statuses = endpoints.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const [newest] = statuses.toSorted((a, b) => levelIn(b) - levelIn(a));
   if (newest !== undefined) return newest;
-  throw rejected('connection-lost', 'no endpoint answered');
+  throw rejected('connection-lost', 'no endpoint responded');
 }
 
 /**
@@ -109,7 +109,7 @@ export function checkNoneMissing(missing: readonly string[]): void {
 export function checkAnyResponded(statuses: readonly EndpointStatus[]): void {
   if (statuses.some(({ status }) => status !== undefined)) return;
   const reasons = statuses.map(({ endpoint, error }) => `${endpoint}: ${error}`).join('; ');
-  throw rejected('connection-lost', `no endpoint answered: ${reasons}`);
+  throw rejected('connection-lost', `no endpoint responded: ${reasons}`);
 }
 
 /**

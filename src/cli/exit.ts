@@ -87,11 +87,11 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   'session-expired': '`holdfast session list` shows those that are open',
   'data-in-use': 'or give this node a directory of its own with --data',
   'address-in-use': 'stop what listens there, or choose another port',
-  overloaded: 'send less at a time, then retry',
-  denied: '`holdfast whoami` shows what you may do',
+  overloaded: 'reduce the load, then retry',
+  denied: '`holdfast whoami` shows your permissions',
 };
 
-const EXPIRED = 'renew the certificate, or replace the authority, that has ended';
+const EXPIRED = 'renew the certificate, or replace the CA, that has expired';
 
 function adviceFor({ code, fields }: HoldfastError): string | undefined {
   // Add no advice for a client that has not logged in: the error's message already says to log in.
@@ -149,7 +149,7 @@ function wordsOf(error: unknown): string {
   if (!(error instanceof HoldfastError)) return messageOf(error);
   const parts = [`${error.code}: ${error.message}`];
   if (error.outcome === 'unknown') {
-    parts.push('the write may or may not have happened: read before you repeat it');
+    parts.push('the write may have been applied: check before you retry');
   }
   const advice = adviceFor(error);
   // Do not repeat the advice if the client library's message already ends with it.

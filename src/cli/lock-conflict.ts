@@ -11,7 +11,7 @@ import { EXIT, usageError, withExitCode } from './exit.ts';
 export function waitOptions(command: Command): { try?: true; wait?: number; timeout?: number } {
   const flags = command.optsWithGlobals<{ try?: boolean; wait?: string; timeout: string }>();
   if (flags.try === true && flags.wait !== undefined) {
-    throw usageError('--try and --wait exclude each other: --try refuses at once');
+    throw usageError('--try and --wait exclude each other: --try does not wait');
   }
   if (flags.try === true) return { try: true };
   if (flags.wait !== undefined) return { wait: durationOption('--wait', flags.wait) };

@@ -43,7 +43,7 @@ export async function readLogin(command: Command, target: ConnectOptions): Promi
   if (userTokenFile !== undefined) return { token: (await readSecret(userTokenFile)).text };
   if (user === undefined) {
     if (flags.passwordFile === undefined) return {};
-    throw usageError('--password-file takes --user, whose password it is');
+    throw usageError('--password-file requires --user');
   }
   const file = flags.passwordFile ?? pathInVariable('HOLDFAST_PASSWORD_FILE');
   if (file === undefined) checkNoPassword(user, '--password-file');

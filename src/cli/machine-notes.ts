@@ -33,9 +33,9 @@ export function machineNote(machine: MachineReport): string {
   const notes = [
     divergedAt === 0
       ? ''
-      : `machine ${name}: not served, its results differ since log index ${divergedAt}`,
+      : `machine ${name}: not served, because it diverged at log index ${divergedAt}`,
     waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
-    lacksHandler ? `machine ${name}: no handler for the effects that wait (${effects})` : '',
+    lacksHandler ? `machine ${name}: no handler for the pending effects (${effects})` : '',
     isOld(machine) ? `machine ${name}: an effect has waited for ${waitText(machine)}` : '',
     deadLetters === 0 ? '' : `machine ${name}: dead letters (${deadLetters})`,
   ];

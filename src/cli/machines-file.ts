@@ -46,7 +46,7 @@ export async function loadMachines(file: string): Promise<MachinesFile> {
   const own = defineStateMachine({ state: () => ({}), apply: () => undefined }).guest() as object;
   for (const [key, definition] of Object.entries(machines)) {
     if (typeof definition?.guest !== 'function')
-      throw wrong(`machines.${key} is no definition: ${FORM}`);
+      throw wrong(`machines.${key} is not a state machine definition: ${FORM}`);
     // Reject a machine that was defined with another copy of the library: the node would not
     // recognize that copy's errors, and states could diverge.
     if (!(definition.guest() instanceof own.constructor)) {
@@ -65,7 +65,7 @@ export async function startMachines({ start }: MachinesFile, node: HoldfastNode)
   try {
     await start?.(node);
   } catch (error) {
-    const remedy = 'The node goes on: restart it to call `start` again';
+    const remedy = 'The node keeps running: restart it to call `start` again';
     node.log('error', `\`start\` of --machines failed: ${messageOf(error)}. ${remedy}`);
   }
 }

@@ -53,7 +53,7 @@ export async function writeValue(value: Uint8Array): Promise<void> {
 export async function writeRaw(value: Uint8Array): Promise<void> {
   const text = Buffer.from(value).toString('utf8');
   if (process.stdout.isTTY && forTerminal(text) !== text) {
-    throw usageError('the value would control the terminal: send it to a file or a pipe');
+    throw usageError('the value contains terminal control characters: send it to a file or a pipe');
   }
   await writeOut(value);
 }

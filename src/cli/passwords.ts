@@ -33,9 +33,9 @@ export async function readNewPassword(file: string | undefined, user: string): P
   if (isInFile(file)) return secretIn(file, 'password');
   try {
     const first = await ask(`new password of ${user}`);
-    if (first.text === '') throw usageError('a password has at least one character');
-    if (composed((await ask('the same again')).text) === composed(first.text)) return first;
-    throw usageError('these two passwords differ: nothing was changed');
+    if (first.text === '') throw usageError('a password must not be empty');
+    if (composed((await ask('repeat the password')).text) === composed(first.text)) return first;
+    throw usageError('the two passwords differ: nothing was changed');
   } finally {
     restoreEcho();
   }

@@ -12,10 +12,11 @@ export function parsePeers(text: string, option = '--peers'): Record<string, str
     const id = part.slice(0, at).trim();
     const address = part.slice(at + 1).trim();
     if (at <= 0 || address === '') {
-      const hint = MISSING_BLANK.test(part) ? "; in YAML write 'id: host:port', with a blank" : '';
+      const hint = MISSING_BLANK.test(part) ? "; in YAML write 'id: host:port', with a space" : '';
       throw usageError(`${option}: '${part}' is not id=host:port${hint}`);
     }
-    if (Object.hasOwn(peers, id)) throw usageError(`${option} names '${id}' twice: ids are unique`);
+    if (Object.hasOwn(peers, id))
+      throw usageError(`${option} names '${id}' twice: ids must be unique`);
     peers[id] = address;
   }
   return peers;

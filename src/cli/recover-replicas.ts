@@ -52,7 +52,7 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
       printLine(`${furthest} leads the new cluster ${successor}; the other replicas join it`);
     } else {
       printLine('nothing was changed. If a majority can come back, start it instead');
-      printLine(`to give the cluster up, repeat the command with --abandon ${clusterId}`);
+      printLine(`to abandon the cluster, repeat the command with --abandon ${clusterId}`);
     }
   } finally {
     close();
@@ -88,7 +88,7 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
     // It may be a member with fixed peers, and lead.
     if (!('reason' in one) || !one.isRejected || one.isVacant === true) continue;
     const remedy = 'Stop it, or leave it out with --endpoints. Nothing was changed';
-    const text = `${at} runs, and may serve the cluster (${one.reason}). ${remedy}`;
+    const text = `${at} is running, and may be serving the cluster (${one.reason}). ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
   }
   for (const one of survivors) {
@@ -116,14 +116,15 @@ function consequences({ survivors, silent }: Findings): string[] {
   const { id, node } = survivors[0]!;
   const logs = survivors.map((one) => {
     const log =
-      one.node && `its log ends in term ${one.node.lastTerm} with entry ${one.node.lastIndex}`;
+      one.node && `its log ends in term ${one.node.lastTerm} at index ${one.node.lastIndex}`;
     return `${one.id} at ${one.address}: ${log ?? 'it has no data'}`;
   });
   return [
     ...logs,
-    ...silent.map((one) => `no response from ${one}: it must not return before the recovery ends`),
+    ...silent.map((one) => `no response from ${one}: keep it stopped until the recovery ends`),
     node === undefined
-      ? 'a recovery loses all data and opens access: no survivor holds the data. Consider a backup'
+      ? 'a recovery loses all data and disables authentication: no survivor holds the data. ' +
+        'Consider a backup'
       : `a recovery begins with the data of ${id}, and loses acknowledged writes that it lacks`,
     'all sessions and locks end. A holder that is cut off may not notice that until its TTL ends',
   ];
@@ -144,14 +145,14 @@ async function recoverAt(
       if (result.node?.isLeader === true) return result.clusterId;
     } else if (result.node?.voters !== 0) {
       // While a replica recovers, it reports a log without voters. A spare reports none otherwise.
-      const text = `${result.id} has not recovered, since it knows a leader or was busy`;
+      const text = `${result.id} did not start the recovery, because it sees a leader or was busy`;
       throw new HoldfastError(
         'configuration-mismatch',
         `${text}: check \`holdfast status\`, and repeat`,
       );
     }
   }
-  const why = 'reason' in result ? result.reason : 'it does not lead yet';
+  const why = 'reason' in result ? result.reason : 'it is not the leader yet';
   const text = `the recovery may or may not have happened (${why}): read the replica's log`;
   throw new HoldfastError('timeout', text, { outcome: 'unknown' });
 }

@@ -88,7 +88,7 @@ function hasOtherFiles(data: string, kind: DurableKind): boolean {
 }
 
 function notEmpty(shown: string, remedy: string): HoldfastError {
-  const text = `'${shown}' is not an empty directory: a restore begins a new one, ${remedy}`;
+  const text = `'${shown}' is not an empty directory: a restore needs one, ${remedy}`;
   return new HoldfastError('data-directory', text);
 }
 

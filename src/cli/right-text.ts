@@ -12,7 +12,7 @@ const POWERS: Readonly<Record<ClusterPermission, string>> = {
   sessions: 'sessions and clients (to see them)',
   operate: 'the cluster (to operate it)',
   backup: 'backups',
-  admin: 'rights and members',
+  admin: 'permissions and members',
 };
 const VERBS: Readonly<Record<string, readonly Verb[]>> = {
   read: ['read'],
@@ -69,12 +69,12 @@ export function rightIn(
   const { kind = 'keys', key = false } = flags;
   if (Object.hasOwn(POWERS, what)) {
     if (name === undefined && flags.kind === undefined && !key) return what as ClusterPermission;
-    throw usageError(`'${what}' is a right on the cluster: it takes no prefix, --key or --kind`);
+    throw usageError(`'${what}' is a cluster permission: it takes no prefix, --key or --kind`);
   }
   const to = Object.hasOwn(VERBS, what) ? VERBS[what] : undefined;
   if (to === undefined) {
     const all = [...Object.keys(VERBS), ...Object.keys(POWERS)].join(', ');
-    throw usageError(`there is no right '${what}': ${all}`);
+    throw usageError(`unknown permission '${what}': ${all}`);
   }
   if (name === undefined) {
     throw usageError(`${what} takes a prefix, such as jobs/, or '' for all ${kind}`);
@@ -85,5 +85,5 @@ export function rightIn(
   if (!name.endsWith('*')) return { ...names, prefix: name };
   const prefix = name.slice(0, -1);
   const all = prefix === '' ? 'all names' : 'all names that begin with it';
-  throw usageError(`a prefix has no wildcard: '${prefix}' stands for ${all}`);
+  throw usageError(`prefixes do not support wildcards: '${prefix}' stands for ${all}`);
 }

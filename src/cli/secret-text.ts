@@ -32,9 +32,10 @@ export async function secretIn(file: string, what: string): Promise<Secret> {
     : decodeText([piped], `the ${what} in ${source}`));
   const text = withoutMarks(whole).replace(/(?<![\r\n])[\r\n]+$/, '');
   if (text === '') throw usageError(`there is no ${what} in ${source}`);
-  if (/[\r\n]/.test(text)) throw usageError(`${source} has several lines: a ${what} has one`);
+  if (/[\r\n]/.test(text))
+    throw usageError(`${source} has several lines: a ${what} must be a single line`);
   if (piped === undefined && isPublic(file)) {
-    const remedy = 'run `chmod 600` on it, and make a new one if others use this machine';
+    const remedy = 'run `chmod 600` on it, and replace it if other users share this machine';
     process.stderr.write(`warning: everybody can read the ${what} in '${file}': ${remedy}\n`);
   }
   const undecoded = (piped?.toString() ?? whole).replace(/(?<![\r\n])[\r\n]+$/, '');

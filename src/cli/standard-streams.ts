@@ -9,7 +9,7 @@ import { usageError } from './exit.ts';
  */
 export function expectBytesOnStdout(what: string): void {
   if (process.stdout.isTTY) {
-    throw usageError(`${what} is no text for a terminal: send it to a file or a program`);
+    throw usageError(`${what} is binary data: redirect it to a file or a pipe`);
   }
   failOnClosedPipe(process.stdout);
 }

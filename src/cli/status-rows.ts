@@ -82,7 +82,7 @@ export function missingIn(rows: readonly StatusRow[]): string[] {
       // Avoid a second message for a member that the leader already reports as missing.
       const isReported = reported.some((text) => namesMemberAt(text, endpoint));
       const name = id === undefined ? endpoint : memberAt(id, endpoint);
-      return status !== undefined || isReported ? [] : [`${name} does not answer: ${error}`];
+      return status !== undefined || isReported ? [] : [`${name} does not respond: ${error}`];
     });
   return [...reported, ...silent];
 }

@@ -27,7 +27,7 @@ export function listenForStop(): StopRequest {
   const repeated = (signal: NodeJS.Signals): void => {
     if (performance.now() - askedAtMs > SAME_REQUEST_MS) resolveAgain?.(signal);
   };
-  const disconnected = (): void => stop('its parent is gone');
+  const disconnected = (): void => stop('its parent process has exited');
   // Under `nohup`, ignore SIGHUP.
   const hangUp = ignoresHangUp() ? (): void => undefined : stop;
   for (const signal of STOP_SIGNALS) process.once(signal, stop);

@@ -48,7 +48,7 @@ export function usualStoreKind(directory: string | undefined): DurableKind {
 export function durableKind(text: string | undefined, directory: string): DurableKind {
   const kind = text === undefined ? usualStoreKind(directory) : parseStoreKind(text);
   if (kind !== 'memory') return kind;
-  throw usageError('--store memory keeps nothing: take sqlite, level or file');
+  throw usageError('--store memory persists nothing: choose sqlite, level or file');
 }
 
 /** @throws ExitError for a node that would have no data directory */
@@ -76,7 +76,7 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
     const remedy = 'run it again, with the kind to keep as --to';
     throw new HoldfastError(
       'data-directory',
-      `${found}, since change-store was cut off: ${remedy}`,
+      `${found}, since change-store was interrupted: ${remedy}`,
     );
   }
   const other = kinds.find((found) => found !== kind);
@@ -146,6 +146,6 @@ async function withDriver<T>(kind: StoreKind, driver: string, adapter: Promise<T
     if (!(error instanceof Error) || !('code' in error)) throw error;
     if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
     const rule = `--store ${kind} needs a driver that is not installed`;
-    throw usageError(`${rule}: npm install ${driver}, or take --store file, which needs none`);
+    throw usageError(`${rule}: npm install ${driver}, or use --store file, which needs none`);
   }
 }

@@ -43,19 +43,20 @@ const isAhead = (one: Survivor, other: Survivor): boolean =>
 export function survey(survivors: readonly Survivor[], best: Survivor): string[] {
   const { clusterId, members } = best;
   const lines = survivors.map(({ data, node, term, index, revision, file }) => {
-    const log = `its log ends in term ${term} with entry ${index}, at revision ${revision}`;
+    const log = `its log ends in term ${term} at index ${index}, at revision ${revision}`;
     return `${data}: data of ${node}; ${log}; a backup of it is in ${file}`;
   });
   if (survivors.length > 1) {
-    const rule = 'the highest term decides, then the highest entry, and never the revision';
+    const rule =
+      'the highest last term wins, then the highest log index; the revision does not count';
     lines.push(`take ${best.data}: ${rule}`);
   } else {
-    const rule = 'give the directories of all that survive, and the one with the most is named';
+    const rule = 'pass the directories of all survivors to find the most up-to-date log';
     lines.push(`the members are ${members.join(', ')}: ${rule}`);
   }
   lines.push(
     'nothing was changed. If a majority can come back, start it instead',
-    `to give the cluster up, repeat the command with --abandon ${clusterId}`,
+    `to abandon the cluster, repeat the command with --abandon ${clusterId}`,
   );
   return lines;
 }

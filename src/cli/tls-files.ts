@@ -26,14 +26,17 @@ function filesOf({ tlsCa, tlsCert, tlsKey }: TlsFlags): (readonly [string, strin
 export async function readTlsFiles(flags: TlsFlags): Promise<PemTexts | undefined> {
   if (filesOf(flags).length === 0) return undefined;
   if ((flags.tlsCert === undefined) !== (flags.tlsKey === undefined)) {
-    throw usageError('--tls-cert and --tls-key go together: a certificate and its private key');
+    throw usageError(
+      '--tls-cert and --tls-key must be given together: a certificate and its private key',
+    );
   }
   const { pemText } = await import('../protocol/index.ts');
   const texts: Record<string, string> = {};
   for (const [name, file] of filesOf(flags)) {
     const bytes = await readFile(file).catch((error: unknown) => {
       // Such a name is a secret, and the system's error would repeat it.
-      if (file.includes('-----BEGIN')) throw usageError(`--tls-${name} takes a file, not its text`);
+      if (file.includes('-----BEGIN'))
+        throw usageError(`--tls-${name} takes a file path, not PEM text`);
       throw usageError(`cannot read the PEM file '${file}': ${messageOf(error)}`);
     });
     texts[name] = pemText(bytes);

@@ -13,7 +13,7 @@ export function checkNoPassword(user: string, options: string): void {
   if (colon === -1) return;
   const remedy = `give the name '${user.slice(0, colon)}' alone, and the password at the prompt`;
   const other = `If the colon is part of the name, add ${options}`;
-  throw usageError(`a password is never an argument: ${remedy} or in a file. ${other}`);
+  throw usageError(`a password cannot be passed as an argument: ${remedy} or in a file. ${other}`);
 }
 
 /**

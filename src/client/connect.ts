@@ -232,7 +232,7 @@ export async function diagnoseNode(
     return response.type === 'ok' ? response.payload : new Uint8Array(0);
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'wrong-version') throw error;
-    const remedy = 'this node is too old to answer that: upgrade it';
+    const remedy = 'this node runs a release that does not support this request: upgrade it';
     throw new HoldfastError('wrong-version', `${remedy} (${error.message})`, { cause: error });
   }
 }

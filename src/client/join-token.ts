@@ -31,7 +31,7 @@ export async function joinToken(id: string, options: ConnectOptions): Promise<st
   const by = memberIn(cert, members);
   if (by === undefined) {
     const rule = "a join token is made with a member's certificate, and yours names no member";
-    throw new HoldfastError('wrong-certificate', `${rule}: take the files of a node`);
+    throw new HoldfastError('wrong-certificate', `${rule}: use a node's certificate and key`);
   }
   const ids = members.map((member) => member.id);
   const claims = { id, clusterId, members: ids, by: by.id, madeAt: dateNow() };
@@ -55,6 +55,6 @@ async function statusIn(options: ConnectOptions): Promise<StatusReport> {
   );
   throw new HoldfastError(
     'connection-lost',
-    `no endpoint tells its cluster: ${reasons.join('; ')}`,
+    `no endpoint returned a cluster id: ${reasons.join('; ')}`,
   );
 }

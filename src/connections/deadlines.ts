@@ -65,13 +65,13 @@ export function timeoutReason(
     case 'handshake':
       return `no complete TLS handshake within ${limitMs} ms`;
     case 'hello':
-      return `no complete hello within ${limitMs} ms`;
+      return `no complete handshake within ${limitMs} ms`;
     case 'headers':
       return `no complete headers within ${limitMs} ms`;
     case 'body':
       return `sent only part of a request, ${stalled}`;
     case 'response':
-      return `does not read its answers: ${unreadBytes} bytes wait for it, ${stalled}`;
+      return `does not read its responses: ${unreadBytes} bytes are queued, ${stalled}`;
     case 'idle':
       return `idle for ${limitMs} ms`;
     case 'closing':

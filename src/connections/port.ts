@@ -79,7 +79,7 @@ export class Port {
     return new Promise((resolve, reject) => {
       const failed = (error: NodeJS.ErrnoException): void => {
         const taken = error.code === 'EADDRINUSE';
-        const reason = taken ? 'another process listens there' : error.message;
+        const reason = taken ? 'another process is using that port' : error.message;
         const code = taken ? 'address-in-use' : 'invalid-argument';
         reject(new HoldfastError(code, `${what}: ${reason}`, { cause: error }));
       };
@@ -169,7 +169,7 @@ export class Port {
 /** Describes a failed TLS handshake by its most likely cause, or else by OpenSSL's message. */
 function tlsFailureText(error: Error): string {
   if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
-  return 'plain speech to a port with TLS';
+  return 'a plaintext connection to a TLS port';
 }
 
 function endpointsOf(socket: Socket): string {

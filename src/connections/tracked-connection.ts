@@ -242,7 +242,7 @@ export class TrackedConnection {
       });
     }
     if (this.heap.bytes <= heap.maxBytes / 2) return undefined;
-    return `this client takes ${this.heap.bytes} bytes of the node's heap, all that one client may`;
+    return `this client uses ${this.heap.bytes} bytes of the node's heap, the limit for one client`;
   }
 
   /** Updates the connection's use of the budgets. */

@@ -57,11 +57,12 @@ export class ConnectionTracker implements ConnectionOwner {
     const { maxBacklogBytes, maxHeapBytes, clientStallMs, clientIdleMs } = this.limits;
     this.backlog = new ConnectionBudget(
       maxBacklogBytes,
-      `more than ${maxBacklogBytes} bytes wait for all clients (maxBacklogBytes)`,
+      `more than ${maxBacklogBytes} bytes are queued for all clients (maxBacklogBytes)`,
     );
     this.heap = new ConnectionBudget(
       maxHeapBytes,
-      `the streams, requests and watches of all clients take over ${maxHeapBytes} bytes of heap`,
+      `the streams, requests and watches of all clients use more than ${maxHeapBytes} bytes of ` +
+        'heap',
     );
     this.responses = new ResponseScheduler(this.backlog, this.heap);
     this.#log = new DisconnectLog(log);
@@ -84,7 +85,7 @@ export class ConnectionTracker implements ConnectionOwner {
   accept(tcp: Socket, port = { isTls: false, isHttp: false }): TrackedConnection {
     const { maxPendingConnections } = this.limits;
     if (this.#pending.size >= maxPendingConnections) {
-      const rule = `more than ${maxPendingConnections} connections are neither clients nor peers`;
+      const rule = `more than ${maxPendingConnections} connections are still in their handshake`;
       this.#pending.oldestOfLargest()?.cut('capacity', `${rule}, and this one is the oldest`);
     }
     const connection = new TrackedConnection(this, tcp, port);
@@ -104,7 +105,7 @@ export class ConnectionTracker implements ConnectionOwner {
       this.#clients.add(connection);
     } else {
       this.#rejected += 1;
-      connection.reject(`refused a client from ${host}: ${rejection}`);
+      connection.reject(`rejected a client from ${host}: ${rejection}`);
     }
     return rejection;
   }
@@ -127,7 +128,7 @@ export class ConnectionTracker implements ConnectionOwner {
       this.#hanging.delete(client);
       if (!client.hangs) continue;
       const limit = isHostFull ? 'maxClientsPerAddress' : 'maxClients';
-      client.cut('capacity', `it hangs, and another client needs its place (${limit})`);
+      client.cut('capacity', `stalled connection closed to admit another client (${limit})`);
       return;
     }
   }

@@ -250,7 +250,8 @@ function serveThread(given: ServeThreadOptions): void {
     }
     const named = namedOptions(what, options);
     if (named.stateMachine === undefined) return await startRegistryNode(named);
-    const rule = 'a node on its own thread has the registry. Name state machines in machines';
+    const rule =
+      'a node on its own thread always runs the registry: pass your state machines in `machines`';
     throw new HoldfastError('invalid-argument', `stateMachine: ${rule}`);
   });
 }
@@ -264,8 +265,9 @@ function hasThread(options: object): options is ThreadOptions {
   const other = Object.keys(given).find((name) => !THREAD_NAMES.has(name));
   if (other === undefined) return true;
   const rule =
-    'only registry, log, signal and shutdown go with it. Give the others to Holdfast.serveThread';
-  throw new HoldfastError('invalid-argument', `${other} with thread: ${rule}`);
+    'only registry, log, signal and shutdown can be combined with it. Pass the other options ' +
+    'to Holdfast.serveThread';
+  throw new HoldfastError('invalid-argument', `${other} cannot be used with thread: ${rule}`);
 }
 
 /**
@@ -278,9 +280,12 @@ function isReplica(what: string, options: AnyOptions | ReplicaOptions): options 
   if (other !== undefined) {
     const rule =
       other === 'stateMachine'
-        ? 'replicas have the registry. Name state machines in machines'
-        : `replicas get their ids by themselves and find each other, so leave ${other} out`;
-    throw new HoldfastError('invalid-argument', `${other} with discover or create: ${rule}`);
+        ? 'replicas always run the registry: pass your state machines in `machines`'
+        : `replicas generate their own ids and find each other, so leave ${other} out`;
+    throw new HoldfastError(
+      'invalid-argument',
+      `${other} cannot be used with discover or create: ${rule}`,
+    );
   }
   checkKnownOptions(what, options, REPLICA_NAMES);
   return true;
@@ -294,13 +299,12 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
   const { stateMachine, registry, ...others } = options;
   const isRegistry = stateMachine === undefined;
   if (!isRegistry && options.machines !== undefined) {
-    const rule =
-      'stateMachine takes the place of the registry. Name all state machines in machines';
+    const rule = 'stateMachine replaces the registry: pass all state machines in `machines`';
     throw new HoldfastError('invalid-argument', `machines and stateMachine: ${rule}`);
   }
   checkKnownOptions(what, options, isRegistry ? REGISTRY_NAMES : MACHINE_NAMES);
   if (!isRegistry && registry !== undefined) {
-    const rule = 'a node has the registry or a state machine of your own, not both';
+    const rule = 'a node runs the registry or a state machine of your own, not both';
     throw new HoldfastError('invalid-argument', `registry and stateMachine: ${rule}`);
   }
   if (Array.isArray(options.peers)) {
@@ -311,7 +315,7 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
   if (listen === undefined) {
     const ids = Object.keys(options.peers ?? {}).join(', ');
     const lacking = ids === '' ? '' : `; they have ${ids}, and not '${options.id}'`;
-    const rule = `say where to listen, host:port, or give this node an address in peers${lacking}`;
+    const rule = `set listen to host:port, or give this node an address in peers${lacking}`;
     throw new HoldfastError('invalid-argument', `listen: ${rule}`);
   }
   const peers = options.peers ?? singleNodePeers(options.id, options.advertise ?? listen);

@@ -81,7 +81,7 @@ export async function openHttpListener(
     const tls = binding.tls === false ? undefined : options.tls;
     const { openPort } = await gateways.http();
     port = await openPort(binding.listen, tls, connections, await openServer({ shown }));
-    log('info', `answers HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
+    log('info', `serves HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
   }
   return {
     connections,

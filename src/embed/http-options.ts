@@ -23,7 +23,7 @@ const ownPort = { listen: addressSchema, tls: z.boolean().optional() };
 const page = z.boolean().optional();
 const schema = z.union(
   [z.boolean(), optionsSchema({ page: z.boolean() }), optionsSchema({ ...ownPort, page })],
-  "http is true, false, { listen: 'host:port' } or { page: false }",
+  "http must be true, false, { listen: 'host:port' } or { page: false }",
 );
 
 /** Where to serve HTTP: nowhere, on the node's port, or on a separate one. */

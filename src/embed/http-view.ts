@@ -66,7 +66,7 @@ export function machineView(
       const own = report();
       const members = own.members.map(({ id, address }): MemberReport => {
         if (id === own.id) return { id, address, status: own };
-        return { id, address, problem: 'it serves no clients: ask its own port' };
+        return { id, address, problem: 'it serves no clients: query it at its own port' };
       });
       return Promise.resolve(members);
     },

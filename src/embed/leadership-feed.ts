@@ -52,7 +52,7 @@ export class LeadershipFeed {
     const before = this.#present;
     this.#present = undefined;
     if (before !== undefined) {
-      const text = `${this.#id} no longer leads term ${before.leadership.term}`;
+      const text = `${this.#id} is no longer the leader of term ${before.leadership.term}`;
       before.ended.abort(new HoldfastError('not-leader', text));
     }
     if (term === undefined || this.#isOver) return;

@@ -72,19 +72,26 @@ function isSource(file: unknown): boolean {
 
 const schema = z
   .object({
-    file: z.custom<BackupSource>(isSource, 'file is the name of a backup, or its bytes'),
+    file: z.custom<BackupSource>(isSource, 'file must be the path of a backup, or its bytes'),
     id: nodeIdSchema,
-    peers: z.record(nodeIdSchema, addressSchema, 'peers maps the id of every node to host:port'),
-    clusterName: z.string('clusterName is text').min(1, 'clusterName is not empty').optional(),
+    peers: z.record(
+      nodeIdSchema,
+      addressSchema,
+      'peers must map the id of every node to host:port',
+    ),
+    clusterName: z
+      .string('clusterName must be a string')
+      .min(1, 'clusterName must not be empty')
+      .optional(),
     bumpRevision: z
-      .int('bumpRevision is a whole number')
-      .min(1, 'bumpRevision is at least 1, or tokens would be given out twice')
+      .int('bumpRevision must be a whole number')
+      .min(1, 'bumpRevision must be at least 1, or fencing tokens would be issued twice')
       .default(DEFAULT_BUMP),
     passwords: z
       .record(
         z.string(),
-        z.string('a password is text').min(1, 'a password is not empty'),
-        'passwords maps the names of users to their passwords',
+        z.string('a password must be a string').min(1, 'a password must not be empty'),
+        'passwords must map the names of users to their passwords',
       )
       .optional(),
   })
@@ -92,7 +99,7 @@ const schema = z
     error: ({ input }) => {
       const { id, peers } = input as { id: string; peers: Record<string, string> };
       const all = Object.keys(peers).join(', ');
-      return `peers names every node of the new cluster: '${id}' is not in ${all}`;
+      return `peers must list every node of the new cluster: '${id}' is not in ${all}`;
     },
   });
 

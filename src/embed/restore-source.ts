@@ -49,7 +49,7 @@ export function loadSource(
     if (isOfEtcd) return await loadEtcdSnapshot(file ?? bytes, passwords ?? {}).catch(ofEtcd);
     const { report, image } = await loadBackup(bytes, new SnapshotImage());
     if (passwords !== undefined) {
-      const text = 'a backup of Holdfast keeps its passwords: give them for etcd only';
+      const text = 'a Holdfast backup includes its passwords: pass them only for an etcd snapshot';
       throw new HoldfastError('invalid-argument', text);
     }
     const { index, sessions, savedAt, clusterName } = report;

@@ -81,7 +81,7 @@ const callable = z.custom<() => unknown>(
 );
 const shape = z.looseObject(
   { apply: callable, query: callable, snapshot: callable, restore: callable },
-  'a state machine has the methods apply, query, snapshot and restore',
+  'a state machine must have the methods apply, query, snapshot and restore',
 );
 
 /** @throws HoldfastError `invalid-argument` that names the missing methods */
@@ -211,7 +211,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
     try {
       return machine.queryAsync?.(request) ?? machine.query(request);
     } finally {
-      this.#slowMonitor.took('answer a query', this.#environment.now() - begunAt);
+      this.#slowMonitor.took('run a query', this.#environment.now() - begunAt);
     }
   }
 
@@ -262,5 +262,5 @@ function copyOf(request: Uint8Array): Uint8Array {
 
 function bytes(value: Uint8Array, what: string): Uint8Array {
   if (isBytes(value)) return value;
-  throw new HoldfastError('invalid-argument', `${what} is a Uint8Array`);
+  throw new HoldfastError('invalid-argument', `${what} must be a Uint8Array`);
 }

@@ -49,7 +49,7 @@ const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate
 export function testJobs(options: TestJobsOptions = {}): TestJobs {
   checkKnownOptions('testJobs', options, NAMES);
   const date = (options.now ?? new Date()).getTime?.();
-  if (!(date >= 0)) throw invalid('now is a valid Date');
+  if (!(date >= 0)) throw invalid('now must be a valid Date');
   return new FakeJobs(new FakeHost(date), durationOrZero(options.patience ?? '1s', 'patience'));
 }
 

@@ -218,7 +218,7 @@ export class BackedLogStore implements LogStore {
         throw invalidArgument(`cannot read ${from} to ${through}: the log ends at ${log.last}`);
       }
       if (from < log.first) {
-        const message = `entry ${from} is gone, the log begins at ${log.first}`;
+        const message = `entry ${from} was compacted: the log begins at ${log.first}`;
         throw new HoldfastError('compacted', message);
       }
       return this.#backend.read(from, through, maxBytes);

@@ -156,9 +156,9 @@ export class BlockBackend implements LogBackend {
     const { first, last } = this.#log.bounds;
     const known = head ?? { first: 1, last: 0, hasMetadata: false, hasSnapshot: false };
     if (known.hasMetadata !== (this.#metadata !== undefined))
-      throw corruptDataError('metadata', 'it does not fit the head');
+      throw corruptDataError('metadata', "it does not match the store's head record");
     if (known.hasSnapshot !== this.#hasSnapshot)
-      throw corruptDataError('snapshot', 'it does not fit the head');
+      throw corruptDataError('snapshot', "it does not match the store's head record");
     if (known.first === first && known.last <= last) return;
     const isEmpty = last < first;
     let missing = Math.min(first, known.first);
@@ -187,7 +187,7 @@ export class BlockBackend implements LogBackend {
   #checkMark(mark: Acknowledged, termAtMark: number | undefined, snapshotIndex: number): void {
     const { term, hasVoted, last } = this.#held(this.#log.bounds.last);
     if (mark.term > term) {
-      const found = `it is of term ${term}, but one of term ${mark.term} was acknowledged`;
+      const found = `it has term ${term}, but one with term ${mark.term} was acknowledged`;
       throw corruptDataError('metadata', found);
     }
     // Skip the remaining checks if the mark is from an earlier term: the log may have been
@@ -198,12 +198,12 @@ export class BlockBackend implements LogBackend {
       throw corruptDataError('entry', found, last + 1);
     }
     if (termAtMark !== undefined && termAtMark < mark.lastTerm) {
-      const found = `it is of term ${termAtMark}, but one of term ${mark.lastTerm} had replaced it`;
+      const found = `it has term ${termAtMark}, but one with term ${mark.lastTerm} had replaced it`;
       throw corruptDataError('entry', found, mark.last);
     }
     // In term 0, `votedFor` holds the bootstrap agreement instead of a vote, and may be cleared.
     if (mark.hasVoted && !hasVoted && mark.term > 0) {
-      throw corruptDataError('metadata', `the vote that was given in term ${mark.term} is missing`);
+      throw corruptDataError('metadata', `the vote cast in term ${mark.term} is missing`);
     }
   }
 
@@ -240,7 +240,7 @@ export class BlockBackend implements LogBackend {
       if (rest !== undefined) await rest;
     }
     if (size !== snapshot.size) {
-      throw corruptDataError('snapshot', `${size} bytes of ${snapshot.size} are there`);
+      throw corruptDataError('snapshot', `only ${size} of ${snapshot.size} bytes are present`);
     }
   }
 

@@ -81,8 +81,8 @@ export function checkNoCutOffRecovery(directory: string): void {
     ? recoveryPaths(directory).kept
     : cutOffInPlace(directory);
   if (old === undefined) return;
-  const found = `${directory} is incomplete, since holdfast recover was cut off`;
-  const remedy = `run it again; the old data are in ${old}`;
+  const found = `${directory} is incomplete, since holdfast recover was interrupted`;
+  const remedy = `run it again; the old data is in ${old}`;
   throw new HoldfastError('data-directory', `${found}: ${remedy}`);
 }
 

@@ -20,7 +20,7 @@ export function dataDirectoryError(path: string, error: unknown): HoldfastError 
   }
   return new HoldfastError(
     'data-directory',
-    `cannot use ${path} (${messageOf(error)}); name a place this process may read and write`,
+    `cannot use ${path} (${messageOf(error)}); choose a readable, writable path`,
     { cause: error },
   );
 }

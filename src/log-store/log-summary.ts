@@ -55,7 +55,7 @@ export function conflictWithSnapshot(
   if (log.first > covered + 1) {
     throw corruptDataError(
       'entry',
-      `the log begins at ${log.first}, covered is ${covered}`,
+      `the log begins at ${log.first}, but the snapshot covers ${covered}`,
       covered + 1,
     );
   }

@@ -73,10 +73,14 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
       return 'unfinished';
     case undefined:
       checkStoreKind(path, layout.kind);
-      return reject(path, 'holds files of something else', 'name an empty directory');
+      return reject(
+        path,
+        'contains files that are not a Holdfast store',
+        'choose an empty directory',
+      );
     default:
       checkLayoutVersion(path, text, layout);
-      return reject(path, `is marked "${text.trim()}"`, 'use the program it was written by');
+      return reject(path, `is marked "${text.trim()}"`, 'open it with the program that wrote it');
   }
 }
 

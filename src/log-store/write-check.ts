@@ -39,7 +39,8 @@ export interface CheckedWrite {
 }
 
 function checkIndex(name: string, index: number): void {
-  if (!Number.isSafeInteger(index)) throw invalidArgument(`${name} ${index} is not an index`);
+  if (!Number.isSafeInteger(index))
+    throw invalidArgument(`${name} ${index} is not a valid log index`);
 }
 
 function checkEntries(log: LogPosition, entries: readonly Entry[]): void {
@@ -47,7 +48,7 @@ function checkEntries(log: LogPosition, entries: readonly Entry[]): void {
   for (const entry of entries) {
     if (entry.index !== expected) {
       throw invalidArgument(
-        `entry ${entry.index} where ${expected} must follow: a log has no gaps and no repeats`,
+        `got entry ${entry.index}, expected ${expected}: log indexes must be consecutive`,
       );
     }
     expected++;

@@ -81,7 +81,7 @@ export function defineStateMachine<
   if (typeof state !== 'function' || typeof apply !== 'function') {
     throw new HoldfastError(
       'invalid-argument',
-      'a state machine has the functions state and apply, such as `state: () => ({ count: 0 })`',
+      'a state machine needs the functions state and apply, such as `state: () => ({ count: 0 })`',
     );
   }
   if (command !== undefined && typeof command['~standard']?.validate !== 'function') {
@@ -91,24 +91,28 @@ export function defineStateMachine<
     );
   }
   if (!Number.isSafeInteger(version) || version < 1) {
-    throw new HoldfastError('invalid-argument', `version ${version}: it is a whole number from 1`);
+    throw new HoldfastError(
+      'invalid-argument',
+      `version ${version}: it must be a whole number from 1`,
+    );
   }
   if (needs !== undefined && typeof needs !== 'function') {
-    const rule = 'needs is a function that returns the version that a command needs';
+    const rule = 'needs must be a function that returns the version that a command needs';
     throw new HoldfastError('invalid-argument', rule);
   }
   if (options.internal !== undefined && typeof options.internal !== 'function') {
-    const rule = 'internal is a function that returns true for commands that clients may not send';
+    const rule =
+      'internal must be a function that returns true for commands that clients may not send';
     throw new HoldfastError('invalid-argument', rule);
   }
   checkMigrations(options.migrate, version);
   if (!Array.isArray(writes)) {
-    throw new HoldfastError('invalid-argument', 'writes is a list of prefixes');
+    throw new HoldfastError('invalid-argument', 'writes must be a list of prefixes');
   }
   writes.forEach((prefix) => encodePrefix(prefix));
   if (name !== undefined && !(typeof name === 'string' && NAME.test(name))) {
     const rule =
-      'it has 1 to 64 letters, digits, "-", "_" and ".", and begins with a letter or digit';
+      'it must have 1 to 64 letters, digits, "-", "_" and ".", and begin with a letter or digit';
     throw new HoldfastError('invalid-argument', `name ${JSON.stringify(name)}: ${rule}`);
   }
   return {
@@ -119,8 +123,8 @@ export function defineStateMachine<
     create: () => new DefinedMachine(options),
     use: (node) => {
       if (typeof node?.propose === 'function') return new NodeCalls(options, node);
-      const remedy = 'where it is one of `machines`, call `node.machine(definition)`';
-      const text = `\`use\` takes a node with this state machine as \`stateMachine\`: ${remedy}`;
+      const remedy = 'if it is one of `machines`, call `node.machine(definition)`';
+      const text = `\`use\` needs a node with this definition as \`stateMachine\`: ${remedy}`;
       throw new HoldfastError('invalid-argument', text);
     },
   };
@@ -132,6 +136,6 @@ function checkMigrations(migrate: object | undefined, version: number): void {
     /^[1-9]\d*$/.test(to) && Number(to) >= 2 && Number(to) <= version && typeof step === 'function';
   if (typeof migrate === 'object' && migrate !== null && Object.entries(migrate).every(isStep))
     return;
-  const rule = `it takes functions by versions from 2 to \`version\`, which is ${version}`;
+  const rule = `it must map versions to functions, from 2 to \`version\`, which is ${version}`;
   throw new HoldfastError('invalid-argument', `migrate: ${rule}, such as { 2: (state) => {...} }`);
 }

@@ -53,6 +53,6 @@ export function encodeApplied(index: number, result: unknown): Uint8Array {
 /** Encodes the result of a query. `undefined` is encoded as no bytes. */
 export function encodeQueryResponse(value: unknown): Uint8Array {
   if (value === undefined) return new Uint8Array(0);
-  checkIsJson(value, 'the answer');
+  checkIsJson(value, 'the response');
   return Buffer.from(JSON.stringify(value));
 }

@@ -94,6 +94,9 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
     if (hosted instanceof DefinedHostedMachine && hosted.options === this.#definition)
       return hosted;
     const remedy = 'give `Holdfast.start` the same definition in `machines`';
-    throw new HoldfastError('invalid-argument', `the node has another state machine: ${remedy}`);
+    throw new HoldfastError(
+      'invalid-argument',
+      `the node runs a different state machine: ${remedy}`,
+    );
   }
 }

@@ -32,7 +32,7 @@ export function pageOf<Item>(
 ): Page<Item> {
   const { after, limit } = Object(request) as Record<string, unknown>;
   if (typeof limit !== 'number' || limit < 1) {
-    throw new HoldfastError('invalid-argument', 'the limit of a page is a number from 1');
+    throw new HoldfastError('invalid-argument', 'the limit of a page must be at least 1');
   }
   const marks = after === undefined ? [] : keysIn(after);
   const entries =
@@ -79,7 +79,7 @@ function cursorOf(keys: readonly SortedKey[]): string {
 
 function keysIn(cursor: unknown): readonly SortedKey[] {
   try {
-    if (typeof cursor !== 'string') throw new TypeError('a cursor is text');
+    if (typeof cursor !== 'string') throw new TypeError('a cursor must be a string');
     checkJsonLimits(Buffer.from(cursor), 'the cursor', 2);
     const keys = JSON.parse(cursor) as SortedKey[];
     keys.forEach((key) => checkKey(key));

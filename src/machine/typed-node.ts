@@ -72,7 +72,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     const version = this.#host.status?.().machine?.version ?? 1;
     if (needs > version && this.#host.status !== undefined) {
       const text = `this command needs version ${needs} of the state machine`;
-      throw new HoldfastError('wrong-version', `${text}, and ${version} is in force`);
+      throw new HoldfastError('wrong-version', `${text}, and ${version} is active`);
     }
     return decodeApplied(await this.#host.propose(body, options));
   }
@@ -95,7 +95,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     if (options.attempts !== undefined) throw needsRegistry('attempts');
     const host = this.#host;
     if (host.leaderships === undefined) {
-      throw new HoldfastError('invalid-argument', 'effects need a node of Holdfast.start');
+      throw new HoldfastError('invalid-argument', 'effects need a node from Holdfast.start');
     }
     const hosted = this.#hosted();
     const { terms } = (host as Partial<LeadingNode>).leading ?? {};
@@ -110,7 +110,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     if (machine instanceof DefinedMachine && machine.hosted.options === this.#definition) {
       return machine.hosted as DefinedHostedMachine<S, I, C, R, Q, A, E, V>;
     }
-    throw new HoldfastError('invalid-argument', 'the node has another state machine');
+    throw new HoldfastError('invalid-argument', 'the node runs a different state machine');
   }
 
   async #ask<T>(kind: number, request: unknown, options?: QueryOptions): Promise<T> {

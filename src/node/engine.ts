@@ -226,7 +226,7 @@ export class Engine {
         const text = `${error.message}; whether it was applied is not known`;
         this.proposals.failAll(failure(error.code, text, { outcome: 'unknown' }));
       },
-      recovered: () => runtime.environment.log('info', 'the log store takes writes again'),
+      recovered: () => runtime.environment.log('info', 'the log store accepts writes again'),
       lost: fatal,
     });
   }

@@ -148,7 +148,7 @@ export class Lifecycle {
 
   start(): Promise<void> {
     if (this.#phase !== 'new') {
-      const text = 'a node can be started once; create another';
+      const text = 'a node can be started only once; create a new one';
       return Promise.reject(new HoldfastError('invalid-argument', text));
     }
     this.#phase = 'starting';
@@ -231,7 +231,7 @@ export class Lifecycle {
   #die(error: HoldfastError): void {
     if (this.#phase === 'stopped') return;
     this.#fatal = error;
-    this.#options.environment.log('error', `the node stops: ${error.message}`);
+    this.#options.environment.log('error', `the node is stopping: ${error.message}`);
     this.#end(`the node stopped: ${error.message}`);
     this.#progress.abort(error);
     this.#stopping ??= this.#release();

@@ -358,7 +358,7 @@ export class MainLoop {
 
   #leaderChanged(leader: NodeId | undefined, term: Term): void {
     const { environment, instruments } = this.#engine.context.runtime;
-    environment.log('info', `${leader ?? 'nobody'} leads in term ${term}`);
+    environment.log('info', `${leader ?? 'nobody'} is the leader in term ${term}`);
     if (leader !== undefined && term !== this.#ledTerm) {
       this.#ledTerm = term;
       instruments.leaderChanges.add(1);

@@ -125,7 +125,7 @@ class HoldfastNode implements RaftNode {
     const broken = engine.writer.failure;
     const { voters } = engine.raft.membership;
     if (broken !== undefined && voters.length === 1 && voters[0] === this.id) {
-      return failure(broken.code, `the only voter takes no writes: ${broken.message}`);
+      return failure(broken.code, `the only voter cannot write to its disk: ${broken.message}`);
     }
     return engine.calls.overloadedBy(1, command.length);
   }

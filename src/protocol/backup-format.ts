@@ -136,7 +136,7 @@ export class BackupDecoder {
     const metadata = this.#metadata;
     if (this.#offset === 0) this.#damaged('it is too short to be a backup');
     if (this.#ended && this.#buffered.length > 0) this.#checkSeal(this.#buffered);
-    if (!this.#ended || metadata === undefined) this.#damaged('it is cut off here');
+    if (!this.#ended || metadata === undefined) this.#damaged('it is truncated here');
     return metadata;
   }
 
@@ -147,7 +147,7 @@ export class BackupDecoder {
       zeros < SECTOR_BYTES &&
       (this.#offset + zeros) % SECTOR_BYTES === 0 &&
       bytes.subarray(0, zeros).every((byte) => byte === 0);
-    if (!isSeal) this.#damaged('there is more after the end');
+    if (!isSeal) this.#damaged('it has trailing data');
     const digest = this.#hash.update(bytes.subarray(0, zeros)).digest();
     if (Buffer.compare(digest, bytes.subarray(zeros)) === 0) return;
     this.#damaged('the SHA-256 after the end does not match what came before it');
@@ -157,7 +157,7 @@ export class BackupDecoder {
     const bytes = this.#buffered;
     const seen = Math.min(bytes.length, MAGIC.length);
     if (MAGIC.subarray(0, seen).some((byte, at) => byte !== bytes[at])) {
-      this.#damaged('it does not begin like a backup');
+      this.#damaged('it has no backup header');
     }
     if (bytes.length < OPENING_BYTES) return false;
     const version = new ByteReader(bytes, MAGIC.length).u32();

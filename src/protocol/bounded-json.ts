@@ -41,7 +41,7 @@ export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw new MalformedBytesError(`the body is no JSON: ${messageOf(error)}`);
+    throw new MalformedBytesError(`the body is not valid JSON: ${messageOf(error)}`);
   }
 }
 

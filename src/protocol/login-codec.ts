@@ -82,7 +82,7 @@ export function decodeLoginResponse(bytes: Uint8Array): LoginResponse {
   const reader = new ByteReader(bytes);
   const type = reader.u8();
   if (type === ACCEPTED) return { type: 'accepted', proof: reader.bytes() };
-  if (type !== CHALLENGE) throw new MalformedBytesError(`unknown answer ${type} to a login`);
+  if (type !== CHALLENGE) throw new MalformedBytesError(`unknown authentication response ${type}`);
   const nonce = reader.bytes();
   if (!reader.boolean()) return { type: 'challenge', nonce, hash: undefined };
   const hash = {

@@ -22,7 +22,7 @@ export function readHeader(reader: ByteReader): MessageHeader {
   const version = reader.u8();
   if (version < FIRST_CLIENT_PROTOCOL_VERSION || version > CLIENT_PROTOCOL_VERSION) {
     const known = `${FIRST_CLIENT_PROTOCOL_VERSION} to ${CLIENT_PROTOCOL_VERSION}`;
-    throw new MalformedBytesError(`client protocol version ${version}; this side speaks ${known}`);
+    throw new MalformedBytesError(`client protocol version ${version}; supported are ${known}`);
   }
   return { version, tag: reader.u8() };
 }

@@ -16,7 +16,7 @@ export function readReplicaStatus(reader: ByteReader): ReplicaStatus {
   const choice = <T extends string>(choices: readonly T[]): T => {
     const text = line();
     const found = choices.find((one) => one === text);
-    if (found === undefined) throw new MalformedBytesError(`no such choice: ${text}`);
+    if (found === undefined) throw new MalformedBytesError(`unknown enum value: ${text}`);
     return found;
   };
   const own = { role: choice(REPLICA_ROLES), zone: line(), waitsFor: line(), otherCluster: line() };

@@ -293,7 +293,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
     case MAINTAIN: {
       const timeoutMs = readTimeout(reader);
       const action = ACTIONS[reader.u8()];
-      if (action === undefined) throw new MalformedBytesError('unknown maintenance');
+      if (action === undefined) throw new MalformedBytesError('unknown maintenance action');
       return { type: 'maintain', id, timeoutMs, action };
     }
     case DIAGNOSE: {
@@ -338,7 +338,7 @@ function readDiagnostic(reader: ByteReader): Diagnostic | undefined {
   if (type !== 'logLevel') return { type };
   const text = reader.text();
   const level = LOG_LEVELS.find((one) => one === text);
-  if (level === undefined && text !== '') throw new MalformedBytesError('unknown level of logs');
+  if (level === undefined && text !== '') throw new MalformedBytesError('unknown log level');
   return { type, level };
 }
 

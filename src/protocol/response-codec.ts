@@ -139,7 +139,7 @@ export function decodeResponse(bytes: Uint8Array): Response {
   const id = reader.varint();
   const response = decodeFields(reader, version, tag, id);
   if (id === 0 && response.type !== 'leader') {
-    throw new MalformedBytesError('only leader notices have id 0');
+    throw new MalformedBytesError('only a leader notification may have id 0');
   }
   if (!mayHoldMore(version)) reader.end();
   return response;
@@ -173,7 +173,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
     case BACKUP_CHUNK:
       return { type: 'backupChunk', id, payload: readPayload(reader, version) };
     case LEADER:
-      if (id !== 0) throw new MalformedBytesError('a leader notice has id 0');
+      if (id !== 0) throw new MalformedBytesError('a leader notification must have id 0');
       return leaderNotice(reader);
     default:
       throw new MalformedBytesError(`unknown response type ${tag}`);
@@ -189,7 +189,7 @@ function leaderNotice(reader: ByteReader): LeaderNotice {
 
 function oneOf<T>(values: readonly T[], index: number): T {
   const value = values[index];
-  if (value === undefined) throw new MalformedBytesError(`no such choice: ${index}`);
+  if (value === undefined) throw new MalformedBytesError(`unknown enum value: ${index}`);
   return value;
 }
 

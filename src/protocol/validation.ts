@@ -15,22 +15,23 @@ import type { Request } from './requests.ts';
 /** The schema of a node id, wherever a user gives one: in options, member changes and commands. */
 export const nodeIdSchema: z.ZodType<string> = z
   .string()
-  .max(MAX_NODE_ID_BYTES, `a node id has at most ${MAX_NODE_ID_BYTES} characters`)
+  .max(MAX_NODE_ID_BYTES, `a node id must have at most ${MAX_NODE_ID_BYTES} characters`)
   .regex(
     /^[A-Za-z0-9][A-Za-z0-9._-]*$/,
-    'a node id is made of letters, digits, ".", "_" and "-", and begins with a letter or digit',
+    'a node id must consist of letters, digits, ".", "_" and "-", and begin with a letter or digit',
   );
 
 /** The address of a node: `host:port`, with an IPv6 host in brackets. */
 export const addressSchema: z.ZodType<string> = z
   .string()
-  .max(MAX_ADDRESS_BYTES, `an address has at most ${MAX_ADDRESS_BYTES} characters`)
+  .max(MAX_ADDRESS_BYTES, `an address must have at most ${MAX_ADDRESS_BYTES} characters`)
   .refine((address) => hostOf(address) !== undefined, {
     error: ({ input }) =>
       String(input).includes('@')
-        ? 'an address is host:port, without a user or password: these have options of their own'
-        : 'an address is host:port with a port up to 65535, like 10.0.0.1:7400 or [::1]:7400, ' +
-          `not '${oneLine(String(input), 100)}'`,
+        ? 'an address must be host:port, without a user or password: these have options of ' +
+          'their own'
+        : 'an address must be host:port with a port up to 65535, like 10.0.0.1:7400 or ' +
+          `[::1]:7400, not '${oneLine(String(input), 100)}'`,
   });
 
 /** The name that the other side's certificate must have. Only host names work here. */
@@ -38,7 +39,7 @@ export const serverNameSchema: z.ZodType<string> = z
   .string()
   .refine(
     (name) => isIP(name) === 0,
-    'serverName is a host name, not an IP address; without it the dialed address is checked',
+    'serverName must be a host name, not an IP address; without it the dialed address is checked',
   );
 
 /** Reads a setting that is on or off; undefined if the text means neither. */
@@ -76,9 +77,15 @@ const watchSchema = z
   .object({
     start: z.string().max(MAX_WATCH_BOUND_BYTES, `the start of a watch ${BOUND_RULE}`),
     end: z.string().max(MAX_WATCH_BOUND_BYTES, `the end of a watch ${BOUND_RULE}`).optional(),
-    from: z.number().int('from is a revision, a whole number').min(0, 'from is 0 or a revision'),
+    from: z
+      .number()
+      .int('from must be a revision, a whole number')
+      .min(0, 'from must be 0 or a revision'),
   })
-  .refine(({ start, end }) => end === undefined || end > start, 'a watch ends after it starts');
+  .refine(
+    ({ start, end }) => end === undefined || end > start,
+    'the end of a watch range must be after its start',
+  );
 
 const lockNameSchema = z
   .string()
@@ -88,16 +95,19 @@ const lockNameSchema = z
 const diagnosticSchema = z.looseObject({
   durationMs: z
     .number()
-    .max(MAX_DIAGNOSTIC_MS, `an examination takes at most ${MAX_DIAGNOSTIC_MS / 1000} s`)
+    .max(MAX_DIAGNOSTIC_MS, `collecting diagnostics may take at most ${MAX_DIAGNOSTIC_MS / 1000} s`)
     .optional(),
 });
 
-const NONCE_RULE = 'a nonce has 16 to 64 bytes';
+const NONCE_RULE = 'a nonce must have 16 to 64 bytes';
 
 const loginSchema = z.looseObject({
   name: z
     .string()
-    .max(MAX_LOGIN_NAME_CHARS, `the name of a user has at most ${MAX_LOGIN_NAME_CHARS} characters`)
+    .max(
+      MAX_LOGIN_NAME_CHARS,
+      `the name of a user must have at most ${MAX_LOGIN_NAME_CHARS} characters`,
+    )
     .optional(),
   nonce: z
     .custom<Uint8Array>()

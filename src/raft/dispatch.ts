@@ -90,14 +90,14 @@ const preCandidate: Reactions<'preCandidate'> = {
   ...yielding,
   preVoteResponse: handlePreVoteResponse,
   voteResponse: ignored('a vote of a candidacy given up in this term'),
-  readIndexResponse: ignored('the read was refused when its leader was lost'),
+  readIndexResponse: ignored('the read was rejected when its leader was lost'),
 };
 
 const candidate: Reactions<'candidate'> = {
   ...yielding,
   preVoteResponse: ignored('the pre-vote came too late: the election has begun'),
   voteResponse: handleVoteResponse,
-  readIndexResponse: ignored('the read was refused when its leader was lost'),
+  readIndexResponse: ignored('the read was rejected when its leader was lost'),
 };
 
 const leader: Reactions<'leader'> = {

@@ -146,10 +146,12 @@ export function decodeMembership(bytes: Uint8Array): Membership {
   const end = readEnd(reader, level);
   const named = new Set([...voters, ...outgoing, ...learners]);
   if (named.size !== ids.length || !ids.every((id) => named.has(id))) {
-    throw new MalformedBytesError('membership members are not those named');
+    throw new MalformedBytesError(
+      "the membership's member records do not match its voters and learners",
+    );
   }
   if (!promotable.every((id) => learners.includes(id))) {
-    throw new MalformedBytesError('only learners can be promotable');
+    throw new MalformedBytesError('only learners can be promoted');
   }
   const members = Object.fromEntries(entries) as Record<NodeId, Member>;
   return { clusterId, voters, outgoing, learners, promotable, members, ...end };

@@ -125,15 +125,15 @@ export class MachineDigests {
         : '`apply` depends on a clock, on randomness or on the version of Node.js';
     const how = supports(level, 'freshSnapshots') ? '' : ' with an empty data directory';
     return (
-      `machine ${machine} did something else at log index ${index} than on ` +
-      `the node that led then, so this node does not serve it. Likely causes: ${cause}; or ` +
-      '`apply` was changed without a new `version`. If another node serves the machine, give all ' +
-      `nodes the same deterministic code and the same Node.js, then restart this node${how}: it ` +
-      "gets the leader's state, whose results clients have got. If none does, restart with the " +
-      "earlier code and Node.js. To keep this node's state instead, give the other nodes its " +
-      'code, and run `holdfast verify --repair --from ID` with its id. If all nodes have that ' +
-      `state, run \`holdfast machine accept ${machine}\`, or start the program once with ` +
-      '`await node.machine(definition).accept()` before its other calls'
+      `machine ${machine} diverged from the leader at log index ${index}, so this node does ` +
+      `not serve it. Likely causes: ${cause}; or \`apply\` was changed without a new ` +
+      '`version`. If another node serves the machine, give all nodes the same deterministic ' +
+      `code and the same Node.js, then restart this node${how}: it gets the leader's state, ` +
+      'whose results clients have received. If none does, restart with the earlier code and ' +
+      "Node.js. To keep this node's state instead, give the other nodes its code, and run " +
+      '`holdfast verify --repair --from ID` with its id. If all nodes have that state, run ' +
+      `\`holdfast machine accept ${machine}\`, or start the program once with \`await ` +
+      'node.machine(definition).accept()` before its other calls'
     );
   }
 }

@@ -209,7 +209,7 @@ export class RegistryStateMachine {
    */
   snapshot(): AsyncIterable<Uint8Array> {
     const view = this.#snapshots.take(this.#current.state);
-    return toAsyncIterable(writeInPlace(view), () => view.close('its reader left'));
+    return toAsyncIterable(writeInPlace(view), () => view.close('its reader was closed'));
   }
 
   /** The same as `snapshot`, for synchronous readers, which may keep the chunks. */

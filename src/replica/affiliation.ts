@@ -97,7 +97,7 @@ export class Affiliation {
     if (copy !== undefined) return `${copy.address} runs on a copy of its store, and has to stop`;
     const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
-    if (!isOver) return 'it asks the discovered replicas before it resumes';
+    if (!isOver) return 'it is checking with the discovered replicas before it resumes';
     this.resume();
     return '';
   }
@@ -125,7 +125,7 @@ export class Affiliation {
     else if (relation === 'inferior-copy') {
       notices.repeat('error', `${address} runs on a copy of this replica's store, and has to stop`);
     } else if (relation === 'superior-copy') {
-      superseded('data-in-use', `${address} runs on a copy of this store, and continues`);
+      superseded('data-in-use', `${address} runs on a copy of this store, and has taken over`);
     }
     return false;
   }
@@ -173,7 +173,7 @@ export class Affiliation {
     if (placement.removedAt < soleVoterUpTo) {
       superseded(
         'data-in-use',
-        `${address} leads a cluster that went on from a copy of this store`,
+        `${address} leads a cluster that continued from a copy of this store`,
       );
     } else if (slot.discard()) {
       this.#surveysUntilMs = undefined;

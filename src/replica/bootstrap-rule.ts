@@ -55,10 +55,11 @@ export function bootstrapBlocker(view: BootstrapView): string | undefined {
   const unlisted = evidenceGap(view);
   if (unlisted !== undefined) return unlisted;
   const running = new Set([id, ...responses.map((one) => one.id)]).size;
-  if (running < expected) return `${running} of the ${expected} expected replicas run`;
+  if (running < expected) return `${running} of the ${expected} expected replicas are running`;
   const candidates = responses.filter(({ mayCreate }) => mayCreate !== false);
   const [lowest] = candidates.map((one) => one.address).toSorted();
-  if (lowest !== undefined && lowest < address) return `${lowest} is to bootstrap the cluster`;
+  if (lowest !== undefined && lowest < address)
+    return `${lowest} is expected to bootstrap the cluster`;
   const twin = responses.find((one) => one.address === address && one.id !== id);
   return twin && `${twin.id} has the address ${address}, too: give each replica its own`;
 }

@@ -43,12 +43,12 @@ export class Notices {
 
   handsOver(passedMs: number, forMs: number): void {
     if (passedMs < HAND_OVER_WARN_MS) return;
-    const line = `stopping: waits up to ${seconds(forMs)} (handOver) for a successor`;
+    const line = `stopping: waiting up to ${seconds(forMs)} (handOver) for a successor`;
     this.#log('handsOver', Infinity, 'warn', line);
   }
 
   handOverFailed(forMs: number): void {
-    const line = `no replica took its place within ${seconds(forMs)}: it stops as a member`;
+    const line = `no replacement within ${seconds(forMs)}: it stops, but stays a member`;
     this.#environment.log('warn', `${line}. If all members stop, only their stores keep the data`);
   }
 

@@ -75,7 +75,7 @@ export class Replica {
    * the survivor of two; Infinity while something does.
    */
   #unblockedSinceMs = Infinity;
-  #waitsFor = 'it looks for its cluster';
+  #waitsFor = 'it is looking for its cluster';
   #hadLeader = false;
   #cancelTimer: () => void = () => undefined;
   #isOver = false;
@@ -429,7 +429,7 @@ export class Replica {
     if (!this.#isUnblocked(lostId === undefined, SETTLE_MS)) return;
     if (!this.#slot.rewrite({ type: 'soleVoter' })) return;
     const text = `the other voter, ${lostId}, is gone for good. This replica has all its writes`;
-    this.#host.environment.log('warn', `${text}, and goes on as the only voter`);
+    this.#host.environment.log('warn', `${text}, and continues as the only voter`);
   }
 
   #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {

@@ -200,7 +200,7 @@ export class RegistryService {
       onClosed: (end) => this.#clients.delete(end),
       onFault: (error) => {
         const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-        this.#options.environment.log('error', `a receiver of responses threw: ${text}`);
+        this.#options.environment.log('error', `a response listener threw: ${text}`);
       },
     };
     const channel = new LocalChannel(this.#context, events, hooks, login, client);
@@ -462,7 +462,7 @@ export class RegistryService {
     this.#expiry.stop();
     for (const client of this.#clients) client.handler.stopAccepting();
     this.#context.hub.stop();
-    this.#context.grants.stop('the node stops');
+    this.#context.grants.stop('the node is stopping');
   }
 
   /** Responds to all open requests and closes every client. Called after the node has stopped. */

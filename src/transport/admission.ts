@@ -34,7 +34,7 @@ export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
     return { code: 'configuration-mismatch', reason };
   }
   if (expected !== undefined && peer.id !== expected.id) {
-    const reason = `'${expected.id}' was expected at ${expected.address}, '${peer.id}' answered`;
+    const reason = `'${expected.id}' expected at ${expected.address}, but '${peer.id}' responded`;
     return { code: 'configuration-mismatch', reason };
   }
   const reason = question.admit(peer);

@@ -17,7 +17,7 @@ export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
 /** Returns the rejection for the duplicate process, which has to stop. */
 export function duplicateNodeRejection({ id, storeId }: PeerIdentity): Rejection {
   const reason =
-    `another process runs on a copy of the store ${storeId} of '${id}', and continues: the ` +
-    `node runs twice. The data of this process are out of date: empty its data directory`;
+    `another process runs on a copy of the store ${storeId} of '${id}', and has taken over. ` +
+    'The data of this process is out of date: empty its data directory';
   return { code: 'data-in-use', reason };
 }

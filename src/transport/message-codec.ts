@@ -58,7 +58,7 @@ export function decodePeerMessage(frame: Frame, envelope: Envelope): PeerMessage
     throw new MalformedBytesError(`frame of unknown kind ${frame.kind}`);
   }
   if (frame.tail.length > 0 && fields.tail === undefined) {
-    throw new MalformedBytesError(`frame of kind ${frame.kind} may have no tail`);
+    throw new MalformedBytesError(`frame of kind ${frame.kind} must not have a trailing payload`);
   }
   const reader = new ByteReader(frame.head);
   const message = fields.read(reader, envelope, frame.tail);

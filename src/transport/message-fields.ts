@@ -366,12 +366,14 @@ function readForwardError(reader: ByteReader): ForwardError {
 function readEntries(tail: Uint8Array, prevIndex: LogIndex, count: number): Entry[] {
   const entries = decodeRecords(tail);
   if (entries.length !== count) {
-    throw new MalformedBytesError(`append of ${count} entries holds ${entries.length}`);
+    throw new MalformedBytesError(
+      `an append request declares ${count} entries, but holds ${entries.length}`,
+    );
   }
   for (let i = 0; i < count; i++) {
     const { index } = entries[i]!;
     if (index === prevIndex + 1 + i) continue;
-    throw new MalformedBytesError(`entry ${index} where ${prevIndex + 1 + i} should be`);
+    throw new MalformedBytesError(`got entry ${index}, expected ${prevIndex + 1 + i}`);
   }
   return entries;
 }

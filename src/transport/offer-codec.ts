@@ -89,7 +89,7 @@ function decode<T>(schema: z.ZodType<T>, bytes: Uint8Array): T {
   try {
     json = JSON.parse(new TextDecoder().decode(bytes));
   } catch {
-    throw new MalformedBytesError('a message between replicas is no JSON');
+    throw new MalformedBytesError('a message between replicas is not valid JSON');
   }
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;

@@ -60,8 +60,9 @@ export function expiryWarning(end: CertificateExpiry | undefined, now: number): 
   const what = authority === undefined ? 'certificate' : `authority (${authority})`;
   const remedy = authority === undefined ? 'renew it' : 'replace it on all nodes and clients';
   return at <= now
-    ? `${what} has ended, at ${when}: no new connection succeeds, so ${remedy}`
-    : `${what} ends in ${days} ${days === 1 ? 'day' : 'days'}, at ${when}: ${remedy} before`;
+    ? `${what} expired at ${when}: new connections fail, so ${remedy}`
+    : `${what} expires in ${days} ${days === 1 ? 'day' : 'days'}, at ${when}: ${remedy} before ` +
+        'then';
 }
 
 /**

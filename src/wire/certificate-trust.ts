@@ -84,7 +84,7 @@ export function whenTrustEnds(
   let timer: NodeJS.Timeout | undefined;
   const wait = (): void => {
     const leftMs = endsAt - dateNow();
-    if (leftMs <= 0) end('its certificate, or an authority above that, has expired');
+    if (leftMs <= 0) end('its certificate, or a CA in its chain, has expired');
     else timer = setTimeout(wait, Math.min(leftMs, MAX_WAIT_MS)).unref();
   };
   const before = fingerprintsOf(tls);
@@ -93,7 +93,7 @@ export function whenTrustEnds(
     const stays = (anchor: string): boolean => trusted.has(anchor);
     // A chain with a reissued copy of its CA shows no anchor, so any removal may concern it.
     if (anchors.length > 0 ? anchors.some(stays) : [...before].every(stays)) return;
-    end('the authority of its certificate is no longer trusted');
+    end('the CA of its certificate is no longer trusted');
   });
   socket.once('close', () => {
     clearTimeout(timer);

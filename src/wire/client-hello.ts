@@ -21,7 +21,7 @@ export const FIRST_CLIENT_PROTOCOL_VERSION = 5;
 const MAX_NAME_CHARS = 100;
 /** The most characters that a node keeps of a client's program name and host name. */
 const MAX_PROGRAM_CHARS = 255;
-const SUPPORTED = `this side speaks ${FIRST_CLIENT_PROTOCOL_VERSION} to ${CLIENT_PROTOCOL_VERSION}`;
+const SUPPORTED = `supported are ${FIRST_CLIENT_PROTOCOL_VERSION} to ${CLIENT_PROTOCOL_VERSION}`;
 
 function isSupported(version: number): boolean {
   return version >= FIRST_CLIENT_PROTOCOL_VERSION && version <= CLIENT_PROTOCOL_VERSION;

@@ -106,9 +106,10 @@ function readOpening(
     finish({ type: 'opening', opening });
   };
   const onError = (error: Error): void => fail(new WireError('closed', error.message));
-  const onClose = (): void => fail(new WireError('closed', 'connection closed during the hello'));
+  const onClose = (): void =>
+    fail(new WireError('closed', 'connection closed during the handshake'));
   const cancelTimer = options.setTimer?.(options.timeoutMs ?? 0, () => {
-    const message = `no complete hello within ${options.timeoutMs} ms`;
+    const message = `no complete handshake within ${options.timeoutMs} ms`;
     fail(new WireError('handshake-timeout', message));
   });
   socket.on('data', onData).on('error', onError).on('close', onClose);
@@ -218,7 +219,7 @@ function readResponse(opening: Opening): HelloResult {
     return { type: 'accepted', version, payload: reply.payload, decoder };
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
-    const message = `unreadable answer to the hello: ${error.message}`;
+    const message = `malformed handshake response: ${error.message}`;
     return { type: 'failed', error: new WireError('unexpected-frame', message) };
   }
 }

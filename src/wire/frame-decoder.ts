@@ -103,7 +103,7 @@ export class FrameDecoder {
   end(): void {
     const rest = this.#chunk.length - this.#offset;
     if (this.#header === undefined && this.#headerFilled === 0 && rest === 0) return;
-    throw new WireError('truncated', 'connection ended inside a frame');
+    throw new WireError('truncated', 'connection ended in the middle of a frame');
   }
 
   /** Drops the fully consumed chunk, so that an idle stream holds no memory. */

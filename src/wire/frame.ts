@@ -145,7 +145,7 @@ export function readFrameHeader(bytes: Uint8Array, at: number, maxBytes: number)
     throw new WireError('too-large', `frame of ${size} bytes, the limit here is ${maxBytes}`);
   }
   if (header.headSize > header.size) {
-    throw new WireError('impossible-length', 'frame whose head is longer than the frame');
+    throw new WireError('impossible-length', "a frame's header is longer than the frame");
   }
   return header;
 }

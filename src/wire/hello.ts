@@ -110,8 +110,10 @@ function describeOtherProtocol(opening: Uint8Array): string {
   if (text.startsWith('PRI')) return ' (HTTP/2: a client of etcd? The option `etcd` is off)';
   if (/^(GET|POST|PUT|HEAD|OPTI|DELE)/.test(text)) return ' (an HTTP request?)';
   if (text.startsWith('HTTP')) return ' (an HTTP server?)';
-  if (opening[0] === 0x16 && (opening[1] ?? 3) === 3) return ' (TLS spoken to a port without TLS?)';
-  if (opening[0] === 0x15 && (opening[1] ?? 3) === 3) return ' (plain speech to a port with TLS?)';
+  if (opening[0] === 0x16 && (opening[1] ?? 3) === 3)
+    return ' (a TLS connection to a plaintext port?)';
+  if (opening[0] === 0x15 && (opening[1] ?? 3) === 3)
+    return ' (a plaintext connection to a TLS port?)';
   return '';
 }
 
@@ -171,7 +173,7 @@ export class HelloReader {
     const frame = this.#decoder.next();
     if (frame === undefined) return undefined;
     if (frame.kind !== this.#wantedKind || frame.tail.length > 0) {
-      throw new WireError('unexpected-frame', `frame of kind ${frame.kind} in place of a hello`);
+      throw new WireError('unexpected-frame', `frame of kind ${frame.kind} instead of a handshake`);
     }
     return { streamKind, version, frame, decoder: this.#decoder };
   }
@@ -192,7 +194,7 @@ export class HelloReader {
     const named = this.#opening[4]! | (this.#opening[5]! << 8);
     const isReply = this.#wantedKind === FrameKind.helloReply;
     if (named < FIRST_PROTOCOL_VERSION || (isReply && named > this.#offered)) {
-      const rule = `this side speaks ${FIRST_PROTOCOL_VERSION} to ${this.#offered}`;
+      const rule = `supported are ${FIRST_PROTOCOL_VERSION} to ${this.#offered}`;
       throw new WireError('wrong-version', `protocol version ${named}, ${rule}`);
     }
     const streamKind = STREAM_KINDS[this.#opening[6]! - 1];

@@ -18,6 +18,6 @@ export function readLoginToken(text: string): { readonly id: string; readonly se
   const [, id, encoded] = PATTERN.exec(text.trim()) ?? [];
   const secret = Buffer.from(encoded ?? '', 'base64url');
   if (id !== undefined && secret.length === TOKEN_SECRET_BYTES) return { id, secret };
-  const message = 'this is no whole token: one is like hf1.ID.SECRET, and cannot be read again';
+  const message = 'the token is malformed: copy all of it (hf1.ID.SECRET), or create a new one';
   throw new HoldfastError('invalid-argument', message);
 }

@@ -47,7 +47,7 @@ test('[PAGE-2] [PAGE-3] [PAGE-8] [PAGE-11] a real cluster is shown as it is and 
   try {
     await registry.put('config/mail', 'off');
     await page.goto(`http://${cluster.endpoint(a)}/`);
-    await shows(page, 'h1', 'All 3 nodes work');
+    await shows(page, 'h1', 'All 3 nodes are healthy');
 
     // The page is loaded first, since the lock of the killed job lasts only for its TTL.
     const pid = await killedJob(endpoints);
@@ -81,9 +81,9 @@ test('[PAGE-2] [PAGE-3] [PAGE-8] [PAGE-11] a real cluster is shown as it is and 
     assert.equal((await registry.get('config/mail'))?.text(), 'perhaps');
 
     await cluster.signal(c, 'SIGSTOP');
-    await shows(page, 'h1', `${c} does not answer`);
+    await shows(page, 'h1', `${c} does not respond`);
     await cluster.signal(c, 'SIGCONT');
-    await shows(page, 'h1', 'All 3 nodes work');
+    await shows(page, 'h1', 'All 3 nodes are healthy');
   } finally {
     await page.close();
     await client.close();
@@ -116,14 +116,14 @@ test('[NODE-403] the live page names the node whose disk is slow, and what it co
     const { leader } = (await client.status())[0]!.status!;
     const other = cluster.ids.find((id) => id !== leader)!;
     await page.goto(`http://${cluster.endpoint(other)}/`);
-    await shows(page, 'h1', 'All 3 nodes work');
+    await shows(page, 'h1', 'All 3 nodes are healthy');
     setShimFault(troubleFile(leader), { type: 'slow', latencyMs: 300 });
     await write();
     await shows(page, 'h1', `${leader} needs attention`);
     await shows(page, '#notes', `${leader}: slow disk: every write of the cluster waits`);
     setShimFault(troubleFile(leader), undefined);
     await write();
-    await shows(page, 'h1', 'All 3 nodes work');
+    await shows(page, 'h1', 'All 3 nodes are healthy');
   } finally {
     await page.close();
     await client.close();
@@ -147,7 +147,7 @@ test('[REPLICA-54] the page of a spare leads to a member, which lists all replic
     await shows(page, '#title', `${spare.id} is a spare`);
     assert.equal(await page.locator('#tabs').isVisible(), false);
     await page.locator('#replica-rows a').first().click();
-    await shows(page, '#title', 'All 2 nodes work');
+    await shows(page, '#title', 'All 2 nodes are healthy');
     await shows(page, '#replica-rows tr', new RegExp(`${spare.id}.*spare.*zone-\\d`));
     assert.equal(await page.locator('#tabs').isVisible(), true);
   } finally {

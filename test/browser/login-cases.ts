@@ -59,7 +59,7 @@ test('[PAGE-16] a user logs in by keyboard, and sees his own keys', async () => 
   await page.keyboard.type('a');
   await page.keyboard.press('Enter');
   await shows(page, '#who', USER);
-  await shows(page, '#sees', 'You see what you may read: jobs/');
+  await shows(page, '#sees', 'You see only what you may read: jobs/');
   await shows(page, '.row', 'jobs/');
   assert.equal(await page.locator('.row').count(), 1);
   await page.locator('.row').click();

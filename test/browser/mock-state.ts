@@ -284,7 +284,7 @@ export function clusterOf(mock: Mock, now: number): ClusterView {
     id,
     address: `127.0.0.1:760${'abc'.indexOf(id) + 1}`,
     reachable: id !== mock.lost,
-    ...(id === mock.lost && { problem: 'does not answer for 12 s' }),
+    ...(id === mock.lost && { problem: 'does not respond for 12 s' }),
     role: id === 'b' ? 'leader' : 'follower',
     term: 7,
     commitIndex: index - behind,

@@ -85,7 +85,7 @@ test('[PAGE-2] the page says why a job does not start: a dead host has its lock'
   await details.getByText(/not renewed for \d+ s, ends in \d+ s unless renewed\.$/).waitFor();
   const queue = details.getByRole('listitem').filter({ hasText: 'report.js' });
   assert.equal(await queue.count(), 10);
-  assert.match(await queue.nth(0).innerText(), /next, once session 81 has ended or lets it go/);
+  assert.match(await queue.nth(0).innerText(), /next, once session 81 ends or releases it/);
   assert.match(await queue.nth(9).innerText(), /web-10, pid 909\s*for .*; behind 9 others/);
   assert.deepEqual(opened.complaints, []);
 });
@@ -131,7 +131,7 @@ test('[PAGE-3] after midnight, times of the day before have their date', async (
   await shows(page, '#details h2', `Changes until ${date} 23:58:00`);
   await field.fill('23:40');
   await page.keyboard.press('Enter');
-  await shows(page, '#moment-hint', `History goes back to ${date} 23:55:`);
+  await shows(page, '#moment-hint', `History only goes back to ${date} 23:55:`);
 });
 
 test('[PAGE-3] the slider goes back in time, by keyboard too', async () => {
@@ -161,7 +161,7 @@ test('[PAGE-4] a time that history no longer has is rejected with the earliest o
   const field = page.getByRole('textbox', { name: /Go to a time/ });
   await field.fill('3 h ago');
   await page.keyboard.press('Enter');
-  await shows(page, '#moment-hint', /History goes back to \d\d:\d\d:\d\d, and no further/);
+  await shows(page, '#moment-hint', /History only goes back to \d\d:\d\d:\d\d/);
   await field.fill('soon');
   await page.keyboard.press('Enter');
   await shows(page, '#moment-hint', 'Type a time such as 03:12');
@@ -319,17 +319,17 @@ test('[PAGE-11] when the node stops, the page says so, and goes on when it is ba
   const served = await serveMock(mock);
   const page = await browser.newPage();
   await page.goto(served.url);
-  await shows(page, 'h1', 'All 3 nodes work');
+  await shows(page, 'h1', 'All 3 nodes are healthy');
   await served.stop();
-  await shows(page, 'h1', 'Node a does not answer');
-  await shows(page, '#sentence', /tries again every few seconds. You see its last answers, of/);
+  await shows(page, 'h1', 'Node a does not respond');
+  await shows(page, '#sentence', /tries again every few seconds. The data shown is from/);
   assert.equal(await page.getByRole('link', { name: 'node b' }).count(), 1);
   assert.ok((await page.locator('.row').count()) > 5);
   const again = await serveMock(mock, served.port);
-  await shows(page, 'h1', 'All 3 nodes work');
+  await shows(page, 'h1', 'All 3 nodes are healthy');
   mock.lost = 'c';
-  await shows(page, 'h1', 'c does not answer');
-  await shows(page, '#sentence', 'If one more node fails, nothing can be written.');
+  await shows(page, 'h1', 'c does not respond');
+  await shows(page, '#sentence', 'If one more node fails, no writes are possible.');
   await page.close();
   await again.stop();
 });

@@ -62,17 +62,23 @@ test('[CLI-520] role list and user list show who may do what where', async () =>
 
 test('[CLI-521] access is closed by an admin who has logged in, and only on purpose', async () => {
   await rejected(1, /log in as an admin.*--user NAME.*user add ops --role root/, 'auth', 'enable');
-  await rejected(1, /ada is no admin.*`holdfast user grant ada root`/, 'auth', 'enable', ...ADA);
+  await rejected(
+    1,
+    /ada is not an admin.*`holdfast user grant ada root`/,
+    'auth',
+    'enable',
+    ...ADA,
+  );
   const session = (await ok('session', 'open', '--ttl', '1m', '--label', 'of a guest')).trim();
   const asked = await cluster.start('auth', 'enable', ...OPS).result;
-  assert.match(asked.stderr, /access stays open; with --yes/);
+  assert.match(asked.stderr, /authentication stays disabled; pass --yes/);
   assert.match(asked.stderr, new RegExp(`^${session} .* of a guest`, 'm'));
-  assert.match(asked.stderr, /^warning: nodes need no certificate/m);
-  assert.match(await ok('auth', 'status'), /^open: /);
+  assert.match(asked.stderr, /^warning: nodes do not authenticate each other/m);
+  assert.match(await ok('auth', 'status'), /^authentication is disabled: /);
   const closed: unknown = JSON.parse(await ok('auth', 'enable', '--yes', '-w', 'json', ...OPS));
   assert.deepEqual(closed, { isOpen: false, guestRoles: [], sessions: [Number(session)] });
-  assert.match(await ok('auth', 'status'), /^closed: .* may do nothing$/m);
-  assert.match(await ok('status'), /no certificates: whoever reaches this port/);
+  assert.match(await ok('auth', 'status'), /^authentication is enabled: .* may do nothing$/m);
+  assert.match(await ok('status'), /no certificates: anyone who reaches this port/);
 });
 
 test('[CLI-522] a rejection says which right is missing, and how to grant it', async () => {
@@ -115,8 +121,8 @@ test('[CLI-523] commands log in by options or variables, with a password or a to
   }
   await rejected(1, /no user 'ada' with this/, 'whoami', ...OPS_BY_PASSWORD, '--user', 'ada');
   await rejected(2, /two ways to log in/, 'whoami', ...ADA, '--user', 'ada');
-  await rejected(2, /takes --user/, 'whoami', '--password-file', token);
-  const asInEtcd = /^(?!.*secret).*never an argument: give the name 'ops' alone/s;
+  await rejected(2, /requires --user/, 'whoami', '--password-file', token);
+  const asInEtcd = /^(?!.*secret).*cannot be passed as an argument: give the name 'ops' alone/s;
   await rejected(2, asInEtcd, 'whoami', '--user', 'ops:secret');
   await rejected(2, asInEtcd, 'user', 'add', 'ops:secret');
   await rejected(
@@ -148,10 +154,18 @@ test("[CLI-524] own and other users' passwords are distinguished by position", a
   await ok('user', 'add', 'eve', '--password-file', file('eve', 'e'), ...OPS_BY_PASSWORD);
   await ok('user', 'password', 'eve', ...OPS_BY_PASSWORD, `--password-file=${file('eve', 'f')}`);
   assert.match(await ok('whoami', '--user', 'eve', '--password-file', file('f', 'f')), /^eve, /);
-  await rejected(2, /whose password is in --password-file/, ...adding, '--user', 'ops');
-  await rejected(2, /no wildcard: 'jobs\/' stands/, 'role', 'grant', 'billing', 'read', 'jobs/*');
+  await rejected(2, /--password-file is ambiguous/, ...adding, '--user', 'ops');
+  await rejected(
+    2,
+    /not support wildcards: 'jobs\/' stands/,
+    'role',
+    'grant',
+    'billing',
+    'read',
+    'jobs/*',
+  );
   await rejected(2, /'' stands for all names$/m, 'role', 'grant', 'billing', 'read', '*');
-  await rejected(2, /no right 'delete'/, 'role', 'grant', 'billing', 'delete', 'jobs/');
+  await rejected(2, /unknown permission 'delete'/, 'role', 'grant', 'billing', 'delete', 'jobs/');
   await rejected(2, /takes no prefix/, 'role', 'grant', 'billing', 'admin', 'jobs/');
 });
 
@@ -189,9 +203,9 @@ async function typed(lines: string, ...args: readonly string[]): Promise<string>
 
 test('[CLI-525] a new password is asked for twice, and never shown', async () => {
   const different = await typed('first,second', 'user', 'password', 'bob');
-  assert.match(different, /new password of bob: \s+the same again: \s+.*two passwords differ/);
+  assert.match(different, /new password of bob: \s+repeat the password: \s+.*two passwords differ/);
   const same = await typed('third,third', 'user', 'password', 'bob');
-  assert.match(same, /the same again: \s+OK/);
+  assert.match(same, /repeat the password: \s+OK/);
   assert.doesNotMatch(different + same, /first|second|third/);
   assert.match(await ok('whoami', '--user', 'bob', '--password-file', file('3', 'third')), /^bob/);
 });
@@ -199,7 +213,7 @@ test('[CLI-525] a new password is asked for twice, and never shown', async () =>
 test('[CLI-525] pasted passwords all count, and `-` at a terminal asks', async () => {
   const change = ['user', 'password', 'bob', '--user', 'bob'];
   const pasted = await typed('third\rfourth\r\nfourth', ...change);
-  assert.match(pasted, /^password of bob: \s+new password of bob: \s+the same again: \s+OK/);
+  assert.match(pasted, /^password of bob: \s+new password of bob: \s+repeat the password: \s+OK/);
   const dash = await typed('fourth', 'whoami', '--user', 'bob', '--password-file', '-');
   assert.match(dash, /^password of bob: \s+bob, /);
   assert.doesNotMatch(pasted + dash, /third|fourth/);

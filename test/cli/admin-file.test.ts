@@ -41,7 +41,7 @@ test('[CLI-530] a node gives a lost admin all rights and a password again', asyn
       roles.map(({ name }) => name),
       ['root'],
     );
-    assert.ok(log.some((line) => line.startsWith(`warn user ${user} got all rights`)));
+    assert.ok(log.some((line) => line.startsWith(`warn user ${user} was given all permissions`)));
   }
 });
 
@@ -50,15 +50,15 @@ test('[CLI-530] serve does so with the name and password in a file', async () =>
   const listen = ['--listen', `127.0.0.1:${port}`, '--store', 'memory'];
   const admin = ['--admin-file', file('admin', 'ops\nfound again\n')];
   const node = startCli(['serve', '--id', 'a', ...listen, ...admin]);
-  await node.printed(/user ops got all rights and the password in --admin-file/);
+  await node.printed(/user ops was given all permissions and the password in --admin-file/);
   node.kill('SIGTERM');
   assert.equal((await node.result).code, 0);
 });
 
 test('[CLI-530] a file that others may use, or that is not whole, is rejected', async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    [file('open', 'ops\npass\n', 0o640), /others may use the admin file .*chmod 600/],
-    [file('short', 'ops\n'), /has two lines: the name of a user, and a password/],
+    [file('open', 'ops\npass\n', 0o640), /other users can access the admin file .*chmod 600/],
+    [file('short', 'ops\n'), /must have two lines: a user name, and a password/],
     [join(directory, 'none'), /cannot read the admin file/],
   ];
   for (const [path, why] of cases) await assert.rejects(readAdmin(path), why);

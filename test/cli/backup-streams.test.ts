@@ -49,5 +49,5 @@ test('[CLI-131] a backup whose reader has gone is a failure', async () => {
   child.stderr.on('data', (text) => (said += String(text)));
   const code = await new Promise((resolve) => child.once('close', resolve));
   assert.equal(code, 1, said);
-  assert.match(said, /the output is not whole/);
+  assert.match(said, /the output is incomplete/);
 });

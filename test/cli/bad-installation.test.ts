@@ -111,7 +111,7 @@ test('[CLI-207] a node whose files were deleted under it says so when it ends', 
     const { code, stderr } = await node.result;
     assert.equal(code, 3, stderr);
     assert.match(stderr, /deleted or moved away/, kind);
-    assert.doesNotMatch(stderr, /may or may not/, kind);
+    assert.doesNotMatch(stderr, /may have been applied/, kind);
   }
 });
 

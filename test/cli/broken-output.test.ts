@@ -45,7 +45,7 @@ async function stop({ child }: Server, signal: NodeJS.Signals = 'SIGTERM'): Prom
 }
 
 test(
-  '[CLI-180] a node goes on while its log is on a full disk',
+  '[CLI-180] a node keeps running while its log is on a full disk',
   {
     skip: NO_FULL_DEVICE,
   },
@@ -98,7 +98,7 @@ test(
       child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text));
       const [code]: unknown[] = await once(child, 'close');
       assert.equal(code, 1);
-      assert.match(stderr, /^[^\n]*output-failed[^\n]*the output is not whole: ENOSPC[^\n]*\n$/);
+      assert.match(stderr, /^[^\n]*output-failed[^\n]*the output is incomplete: ENOSPC[^\n]*\n$/);
     }
   },
 );

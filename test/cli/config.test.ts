@@ -146,7 +146,7 @@ test('[REPLICA-50] the settings of a replica come from flags, variables and the 
   // Flags override the fixed peers that are still in the node's file.
   const shown = await config([...right, '--config', save('fixed.yaml', SAMPLE)]);
   assert.match(shown.stdout, /^id\t-\t.*^discover\tdns:app:7400\t--discover$.*^voters\t3\t/ms);
-  await rejected(/serve needs --create.*begins empty/, replica);
+  await rejected(/serve needs --create.*starts empty/, replica);
   await rejected(/--create: it must be true, false, or a date/, [
     ...replica,
     '--create',
@@ -177,11 +177,11 @@ test('[CONF-5] a wrong name or value is rejected with its source and the rule', 
   await rejected(/wrong\.yaml:1: .* in YAML write 'id: host:port'/, at('peers:\n  a:h:1'));
   await rejected(/wrong\.yaml:1: advertise: it must be a single value/, at('advertise: { a: b }'));
   await rejected(/wrong\.yaml:1: maxKeyBytes: it must be a whole number/, at('maxKeyBytes: 1.5'));
-  await rejected(/wrong\.yaml:1: advertise: an address is host:port/, at('advertise: [::1]'));
+  await rejected(/wrong\.yaml:1: advertise: an address must be host:port/, at('advertise: [::1]'));
   await rejected(/wrong\.yaml:2: Map keys must be unique/, at('cluster: a\ncluster: b'));
   await rejected(/wrong\.yaml:1: .*write `name: value`, not/, at('cluster = "a"'));
   await rejected(
-    /heartbeatMs \(5\) is at least.*heartbeatMs comes from .*yaml:1/,
+    /heartbeatMs \(5\) must be at least.*heartbeatMs comes from .*yaml:1/,
     at('heartbeatMs: 5'),
   );
   await rejected(/cannot read the configuration file.*no such file/, [

@@ -40,7 +40,7 @@ test('[CLI-204] log-level shows and changes the level of running nodes', async (
   );
   const wrong = await holdfast('log-level', 'info', '--node', 'z');
   assert.equal(wrong.code, 2);
-  assert.match(wrong.stderr, /no z: the nodes are a, b, c/);
+  assert.match(wrong.stderr, /no node z: the nodes are a, b, c/);
   const loud = await holdfast('log-level', 'loud');
   assert.equal(loud.code, 2);
   assert.match(
@@ -58,11 +58,11 @@ test('[CLI-205] debug packs what nodes report, without values, and names silent 
   const made = await holdfast('debug', '--duration', '100ms', '-o', file);
   assert.equal(made.code, 4, made.stderr);
   assert.match(made.stdout, /^\S+bundle\.tar\.gz: 2 of 3 nodes, \d+ bytes\n$/);
-  assert.match(made.stderr, /^holdfast: member-missing: c: it does not answer: .*\n$/);
+  assert.match(made.stderr, /^holdfast: member-missing: c: it does not respond: .*\n$/);
 
   execFileSync('tar', ['-xzf', file, '-C', folder, '--strip-components=1']);
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  assert.match(read('README.txt'), /^ {2}c {2}127\.0\.0\.1:\d+ {2}it does not answer/m);
+  assert.match(read('README.txt'), /^ {2}c {2}127\.0\.0\.1:\d+ {2}it does not respond/m);
   const names = readdirSync(join(folder, 'b')).toSorted();
   assert.deepEqual(names, [
     'configuration.json',
@@ -76,7 +76,7 @@ test('[CLI-205] debug packs what nodes report, without values, and names silent 
   assert.equal(JSON.parse(read('b/status.json')).id, 'b');
   assert.equal(JSON.parse(read('b/configuration.json')).settings.tickMs, 10);
   assert.match(read('b/metrics-after.txt'), /^holdfast_\w+ \d/m);
-  assert.match(read('b/log.txt'), /Z info .* leads in term/);
+  assert.match(read('b/log.txt'), /Z info .* is the leader in term/);
   assert.ok(JSON.parse(read('b/processor.cpuprofile')).nodes.length > 0);
   assert.ok(JSON.parse(read('b/process.json')).heap.used_heap_size > 0);
   for (const name of names) assert.doesNotMatch(read(`b/${name}`), /value-of-the-key/);
@@ -85,7 +85,7 @@ test('[CLI-205] debug packs what nodes report, without values, and names silent 
   const again = await holdfast('debug', '--duration', '30s', '-o', file);
   assert.equal(again.code, 1);
   assert.ok(performance.now() - began < 20_000, 'it is refused before the nodes are watched');
-  assert.match(again.stderr, /it is there already/);
+  assert.match(again.stderr, /it exists already/);
   const long = await holdfast('debug', '--duration', '61s', '-o', join(folder, 'long.tar.gz'));
   assert.equal(long.code, 2);
   assert.match(long.stderr, /--duration takes at most 60 s, not '61s'/);
@@ -99,5 +99,5 @@ test('[CLI-205] debug writes to standard output, and nothing when no node respon
   assert.ok(stdout.startsWith('\u001f'), 'the first byte of gzip');
   const silent = await runCli(['debug', '--endpoints', cluster.endpoints[2]!]);
   assert.equal(silent.code, 1);
-  assert.match(silent.stderr, /connection-lost: no endpoint answered/);
+  assert.match(silent.stderr, /connection-lost: no endpoint responded/);
 });

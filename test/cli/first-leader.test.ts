@@ -34,10 +34,14 @@ test('[CLI-187] [CLI-202] status waits for a first leader, and shows all members
     let reported = lacking;
     // The leader names a member after some seconds.
     const end = performance.now() + 60_000;
-    while (!reported.stderr.includes('has not answered') && performance.now() < end) {
+    while (!reported.stderr.includes('has not responded') && performance.now() < end) {
       reported = await runCli(['status', '--all', '--endpoints', addresses[0]!]);
     }
-    assert.match(reported.stderr, /^[^;]* n2 at [^;]* has not answered for \d+ s\n$/, 'named once');
+    assert.match(
+      reported.stderr,
+      /^[^;]* n2 at [^;]* has not responded for \d+ s\n$/,
+      'named once',
+    );
     const healthy = await runCli(['status', '--endpoints', addresses.join(',')]);
     assert.equal(healthy.code, 0, 'health checks of these nodes must not fail for another one');
   } finally {

@@ -84,11 +84,14 @@ test('[CLI-204] [CLI-205] a node that is too old is named, and asked for no more
   const endpoints = ['--endpoints', welcoming];
   const level = await runCli(['log-level', 'debug', ...endpoints]);
   assert.equal(level.code, 1);
-  assert.match(level.stderr, /this node is too old to answer that: upgrade it/);
+  assert.match(
+    level.stderr,
+    /this node runs a release that does not support this request: upgrade it/,
+  );
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-old-'));
   const debug = await runCli(['debug', '-o', join(folder, 'old.tar.gz'), ...endpoints]);
   assert.equal(debug.code, 4, 'the bundle lacks a node');
-  assert.match(debug.stderr, /this node is too old/);
+  assert.match(debug.stderr, /this node runs a release that does not support/);
   assert.doesNotMatch(debug.stderr, /[^\P{Cc}\n]/u);
   rmSync(folder, { recursive: true });
 });

@@ -123,7 +123,7 @@ test('[CLI-8] a line that is no record is named with its cause', async () => {
   const { faults } = await read('```\n# keys\na\t1\nb,2\n');
   assert.match(
     faults.join('\n'),
-    /^1: .*Markdown.*\n2: .*no comments.*\n4: .*header line key,value$/,
+    /^1: .*Markdown.*\n2: .*not support comments.*\n4: .*header line key,value$/,
   );
   await reads('a, 1\nb, two\n', { a: '1', b: 'two' });
 });

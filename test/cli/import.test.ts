@@ -105,7 +105,7 @@ test('[CLI-174] export keeps bytes and TTLs, and import puts them back', async (
   for (const { ttlMs } of all) assert.ok(ttlMs <= 60_000, `${ttlMs}`);
   const { stdout, stderr } = await holdfast('export', 'e/short', '--format', 'tsv');
   assert.equal(stdout, 'e/short\tlived\n');
-  assert.match(stderr, /1 of the keys expire, which TSV does not tell/);
+  assert.match(stderr, /1 of the keys expire, which TSV cannot record/);
 });
 
 test('[CLI-176] get --raw prints a value to the byte, and get adds a newline', async () => {
@@ -126,7 +126,7 @@ test('[CLI-177] no command sends control characters of keys and values to a term
   try {
     assert.equal((await holdfast('get', `t/${red}`)).stdout, `${shown}\tand\nmore\n`);
     const raw = await runCli(['get', `t/${red}`, '--raw', '--endpoints', endpoint]);
-    assert.match(raw.stderr, /would control the terminal: send it to a file or a pipe/);
+    assert.match(raw.stderr, /contains terminal control characters: send it to a file or a pipe/);
     assert.equal(raw.stdout, '');
     const commands = [
       ['list', 't/'],

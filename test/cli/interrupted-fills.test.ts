@@ -163,7 +163,7 @@ type Outcome = 'all data' | 'refused' | 'no store';
 /** Starts a node as `serve` does. */
 async function outcomeOf(data: string): Promise<Outcome> {
   const started = await start(data).catch((error: Error) => {
-    assert.match(error.message, /was cut off: (do|run) it again/);
+    assert.match(error.message, /was interrupted: (do|run) it again/);
   });
   if (started === undefined) return 'refused';
   await using node = started;

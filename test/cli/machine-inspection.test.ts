@@ -122,7 +122,7 @@ test('[SM-221] `machine propose` goes through schema, codec, `needs` and `intern
   assert.match((await run('propose', 'late', '"x"')).stderr, /schema is asynchronous/);
   for (const text of ['add', '1e999', '']) {
     const { code, stderr } = await run('propose', 'jobs', text);
-    assert.deepEqual([code, /the command is no JSON/.test(stderr)], [2, true], text);
+    assert.deepEqual([code, /the command is not valid JSON/.test(stderr)], [2, true], text);
   }
   assert.equal(await printed('query', 'jobs'), '1\n');
   assert.equal(await printed('query', 'jobs', '"job 0"'), '0\n');
@@ -254,7 +254,7 @@ test('[SM-224] a diverged machine is named, shows its state, and can be accepted
   const { run, printed } = commandsOf(node);
   await until('it is noticed', async () => (await printed('list')).includes(`diverged=${node.id}`));
   const status = await runCli(['status', '-w', 'json', '--endpoints', node.address]);
-  assert.match(status.stdout, /machine own: not served, its results differ since log index \d+/);
+  assert.match(status.stdout, /machine own: not served, because it diverged at log index \d+/);
   const local = ['--consistency', 'local'];
   assert.match((await run('query', 'own', ...local)).stderr, /wrong-version/);
   assert.equal(await printed('show', 'own', 'by', ...local), `"${node.id}"\n`);

@@ -85,7 +85,7 @@ test('[SM-225] a wrong file of machines is named, with what is wrong in it', asy
     ['\nmissing();', /ReferenceError: missing is not defined \(line 2\)/],
     [`${SUM}export default { sum };`, /exports no machines: write `export const machines/],
     [`${SUM}export const machines = [sum];`, /exports no machines/],
-    ['export const machines = { sum: null };', /machines.sum is no definition/],
+    ['export const machines = { sum: null };', /machines.sum is not a state machine definition/],
     ['export const machines = { sum: { guest: () => ({}) } };', /by another copy of Holdfast/],
     [`${SUM}export const machines = { sum }, start = 1;`, /`start` must be a function/],
     [`${SUM}export const machines = { other: sum };`, /machines.other: .* has the name sum/],

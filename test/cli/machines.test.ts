@@ -38,8 +38,8 @@ test('[SM-116] status shows the active machines, and which member holds one up',
   assert.match(table.stdout, /MACHINES +READY/i);
   assert.match(table.stdout, / orders 2 +yes +machine orders 3: b has version 2; machine queue/);
   const waiting = [
-    'version 3 of machine orders waits: b has version 2',
-    'version 1 of machine queue waits: c does not have it',
+    'version 3 of machine orders is not active yet: b has version 2',
+    'version 1 of machine queue is not active yet: c does not have it',
   ].join('; ');
   await until('the leader has logged it', () => lines.includes(waiting));
 });
@@ -73,9 +73,9 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const asked = await startCli(['machine', 'drop', 'orders', ...endpoints]).result;
   assert.match(
     asked.stderr,
-    /^Machine orders will be lost for ever: 32 bytes of state, 1 timer, 1 waiting effect\.\n/,
+    /^Machine orders will be deleted permanently: 32 bytes of state, 1 timer, 1 waiting effect\.\n/,
   );
-  assert.match(asked.stderr, /orders stays; with --yes it is dropped without a question/);
+  assert.match(asked.stderr, /orders was not dropped; pass --yes to skip the confirmation/);
   assert.equal(asked.code, 1);
   const dropped = await machine('drop', 'orders', '--yes');
   assert.deepEqual([dropped.stdout, dropped.stderr, dropped.code], ['OK\n', '', 0]);
@@ -93,7 +93,7 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const late = await machine('drop', 'queue', '--yes', '--timeout', '2s');
   assert.match(
     late.stderr,
-    / member-missing: c does not answer .*: start it with the machine until/,
+    / member-missing: c does not respond .*: start it with the machine until/,
   );
   assert.deepEqual([late.stdout, late.code], ['OK\n', 4]);
 });
@@ -108,11 +108,11 @@ test('[SM-107] status and log report effects that have no handler', async () => 
     log: (_level, line) => lines.push(line),
   });
   await node.machine(orders).propose('one');
-  const text = 'effects of machine orders wait, and this node has no handler for them: call';
+  const text = 'effects of machine orders are pending, but this node has no handler for them: call';
   await until('the leader has noticed', () => lines.some((line) => line.startsWith(text)));
   const status = async (): Promise<string> =>
     (await runCli(['status', '-w', 'table', '--endpoints', node.address])).stdout;
-  assert.match(await status(), /machine orders: no handler for the effects that wait \(1\)/);
+  assert.match(await status(), /machine orders: no handler for the pending effects \(1\)/);
   void node.machine(orders).effects(() => undefined);
   await until('it is handled', async () => !/no handler/.test(await status()));
 });

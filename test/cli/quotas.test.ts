@@ -29,7 +29,7 @@ test('[CLI-527] [SRV-84] quotas are set, shown with what is taken, and removed',
     'remove',
     'billing/',
   );
-  await rejected(2, /say what to limit: --keys/, 'quota', 'set', 'billing/');
+  await rejected(2, /specify a limit: --keys/, 'quota', 'set', 'billing/');
 });
 
 test('[CLI-527] the limits of a user are set one by one', async () => {
@@ -38,7 +38,7 @@ test('[CLI-527] the limits of a user are set one by one', async () => {
   assert.match(await ok('user', 'list'), /^ada .* 0 of 20 +500$/m);
   await ok('user', 'limit', 'ada', '--max-sessions', 'none');
   assert.match(await ok('user', 'list'), /^ada .* 0 +500$/m);
-  await rejected(2, /say what to limit: --max-sessions/, 'user', 'limit', 'ada');
+  await rejected(2, /specify a limit: --max-sessions/, 'user', 'limit', 'ada');
 });
 
 test('[SRV-84] with access closed, users see their own quotas and operators all', async (t) => {

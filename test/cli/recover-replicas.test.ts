@@ -105,13 +105,13 @@ async function recoversAndAdmitsAll(): Promise<void> {
   const waiting = replicas.start(reused, [], 'empty');
   await replicas.until(/a cluster exists at .*, but no leader of it responds/, 'status');
   const { input } = await replicas.until(RegExp(`--abandon ${old}$`, 'm'), 'recover');
-  assert.match(input, /its log ends in term \d+ with entry \d+[^]*nothing was changed/);
+  assert.match(input, /its log ends in term \d+ at index \d+[^]*nothing was changed/);
   await replicas.until(/--abandon is 'other', but/, 'recover', '--abandon', 'other');
   assert.equal(await replicas.clusterId(), old);
 
   const store = new MemoryLogStore();
   await using fixed = await Holdfast.start({ id: 'f', listen: returning, store, log: () => {} });
-  await replicas.until(/runs, and may serve the cluster/, 'recover');
+  await replicas.until(/is running, and may be serving the cluster/, 'recover');
   await fixed.stop();
 
   const successor = await replicas.recover();

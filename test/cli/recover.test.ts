@@ -177,11 +177,8 @@ test('[CLI-132] of several survivors, the last entry decides as in an election',
   const best = await survivor('c', [1, 1, 2, 2]);
   const asked = await runCli(['recover', '--data', alone, behind, best]);
   assert.equal(asked.code, 0, asked.stderr);
-  assert.match(
-    asked.stdout,
-    /lost-one-a: data of a; its log ends in term 1 with entry 6, at revis/,
-  );
-  assert.match(asked.stdout, new RegExp(`take ${best}: the highest term decides`));
+  assert.match(asked.stdout, /lost-one-a: data of a; its log ends in term 1 at index 6, at revis/);
+  assert.match(asked.stdout, new RegExp(`take ${best}: the highest last term wins`));
   const json = await runCli(['recover', '-w', 'json', '--data', best, '--data', alone]);
   const shown = JSON.parse(json.stdout) as { furthest: string; survivors: { revision: number }[] };
   assert.equal(shown.furthest, best);
@@ -210,7 +207,10 @@ test('[CLI-130] recover says what to do with the store of an embedded node', asy
     await node.machine(sum).propose(7);
   }
   const unknown = await runCli(['recover', '--data', own]);
-  assert.match(unknown.stderr, /is no data directory of `holdfast serve`: .* by `backupStore` in/);
+  assert.match(
+    unknown.stderr,
+    /is not a data directory of `holdfast serve`: .* by calling `backupStore` in/,
+  );
   const lacking = await runCli(['recover', '--data', join(directory, 'like-serve')]);
   assert.match(
     lacking.stderr,

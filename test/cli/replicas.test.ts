@@ -168,7 +168,7 @@ cases.set(
       assert.equal((await replicas[0].result).code, 0);
       assert.match(await printed('get', 'k', ...common), /kept/);
       replicas[1].kill('SIGTERM');
-      await replicas[1].printed(/waits up to 600 s/);
+      await replicas[1].printed(/waiting up to 600 s/);
       replicas[1].kill('SIGTERM');
       assert.equal((await replicas[1].result).code, 0);
     } finally {

@@ -108,11 +108,11 @@ test('[BACKUP-701] a restore from etcd names the users who need a password', asy
   await writeFile(passwords, 'ada:hunter2');
   await rejected(2, /^(?!.*hunter2).*has to hold JSON/s, 'snapshot', 'restore', file, ...options);
   await writeFile(passwords, '{"ada": "hunter2"}');
-  await rejected(2, /keeps its passwords/, 'snapshot', 'restore', saved, ...options);
+  await rejected(2, /includes its passwords/, 'snapshot', 'restore', saved, ...options);
   const { stdout } = await runCli(['snapshot', 'restore', file, ...options]);
   assert.match(
     stdout,
-    /; from etcd at revision 1; users: 2; access is open; .*password\): "bob"\n$/,
+    /; from etcd at revision 1; users: 2; authentication is disabled; .*password\): "bob"\n$/,
   );
 });
 
@@ -128,7 +128,7 @@ test('[CLI-123] restore rejects a directory in use and invalid options', async (
   const free = join(directory, 'free');
   await rejected(
     2,
-    /--store memory keeps nothing/,
+    /--store memory persists nothing/,
     ...restore,
     free,
     ...peers,

@@ -41,7 +41,7 @@ async function waitFor(
   return await runCli(['status', '--all', '--wait', wait, '--endpoints', members[0]!.address]);
 }
 
-const MISSING = { missing: 'b at host:1 has not answered for 4 s' };
+const MISSING = { missing: 'b at host:1 has not responded for 4 s' };
 
 test('[CLI-570] it waits while the leader still misses a member that is ready', async (t) => {
   const { code, stdout } = await waitFor(t, '1m', {
@@ -49,10 +49,10 @@ test('[CLI-570] it waits while the leader still misses a member that is ready', 
     b: () => ({}),
   });
   assert.equal(code, 0);
-  assert.doesNotMatch(stdout, /has not answered/);
+  assert.doesNotMatch(stdout, /has not responded/);
   const late = await waitFor(t, '50ms', { a: () => MISSING, b: () => ({}) });
   assert.equal(late.code, 1);
-  assert.match(late.stderr, /not ready in time: b at host:1 has not answered/);
+  assert.match(late.stderr, /not ready in time: b at host:1 has not responded/);
 });
 
 test('[CLI-570] it waits for all members, though the named node was down at first', async (t) => {

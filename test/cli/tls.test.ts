@@ -80,8 +80,8 @@ test('[CLI-31] a command without the right certificate fails at once, with a rea
   const distrusting = [...at, '--tls-ca', `${FIXTURES}/stranger-ca.pem`, ...PAIR];
   await rejected(1, /wrong-certificate.*its certificate is not trusted.*--tls-ca/, ...distrusting);
   const plain = ['get', 'k', '--endpoints', endpoints, '--timeout', '1s'];
-  await rejected(1, /connection-lost.*a port that speaks TLS\?/, ...plain);
-  await nodes[0]?.printed(/TLS failed: plain speech to a port with TLS/);
+  await rejected(1, /connection-lost.*a port that uses TLS\?/, ...plain);
+  await nodes[0]?.printed(/TLS failed: a plaintext connection to a TLS port/);
 });
 
 test('[CLI-32] unusable TLS files are bad usage, for commands and nodes', async () => {
@@ -89,7 +89,7 @@ test('[CLI-32] unusable TLS files are bad usage, for commands and nodes', async 
   const serve = ['serve', '--id', 'x', '--listen', `127.0.0.1:${port}`, '--store', 'memory'];
   const key = ['--tls-key', `${FIXTURES}/cluster.key`];
   for (const command of [['get', 'k', '--endpoints', endpoints], serve]) {
-    await rejected(2, /--tls-cert and --tls-key go together/, ...command, ...key);
+    await rejected(2, /--tls-cert and --tls-key must be given together/, ...command, ...key);
     await rejected(
       2,
       /cannot read.*'nothing.pem'/,
@@ -118,7 +118,7 @@ test('[CLI-31] TLS to a port without it fails with an error that says so', async
   nodes.push(plain);
   await plain.printed(/a serves/);
   const get = ['get', 'k', '--endpoints', at, '--timeout', '1s', ...CA];
-  await rejected(1, /connection-lost.*a port that does not speak TLS\?/, ...get);
+  await rejected(1, /connection-lost.*a port that does not use TLS\?/, ...get);
   const pem = await readFile(`${FIXTURES}/cluster-ca.pem`, 'utf8');
   const error: unknown = await connect({
     endpoints: [at],

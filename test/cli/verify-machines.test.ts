@@ -95,7 +95,10 @@ test('[SM-855] [CLI-68] the operator overrules a wrong leader', async () => {
   assert.match(found.stdout, /^b does not serve machine orders$/m);
   assert.match(found.stderr, FROM);
   const unnamed = await verify(cluster, '--repair');
-  assert.match(unnamed.stderr, /other results from machine orders than b, c .*nothing was changed/);
+  assert.match(
+    unnamed.stderr,
+    /different results from machine orders than b, c .*nothing was changed/,
+  );
   assert.match(unnamed.stderr, FROM);
   assert.deepEqual([unnamed.code, await cluster.node('a').machine(right).query()], [1, [12]]);
   assert.match((await verify(cluster, '--repair', '--from', 'x')).stderr, /x is not a member/);

@@ -75,7 +75,7 @@ test('[CLI-61] [CLI-63] a diverged node is named with its keys, exit 1, and repa
   assert.equal(repaired.code, 0, repaired.stderr);
   assert.match(
     repaired.stdout,
-    /b: quarantined\nb: refilled from the leader\ncompared at log index/,
+    /b: quarantined\nb: resynced from the leader\ncompared at log index/,
   );
   assert.match(repaired.stdout, /all 3 replicas are equal\n$/);
   assert.equal(cluster.node('b').status().unhealthy, undefined);

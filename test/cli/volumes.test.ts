@@ -105,7 +105,7 @@ for (const kind of ['file', 'level', 'sqlite'] as const) {
     assert.deepEqual(fs.readdirSync(dirname(data)).toSorted(), beside);
     assert.ok(STRAYS.every((name) => fs.existsSync(join(data, name))));
     const again = await runCli(['recover', '--data', data, '--abandon', recovered]);
-    assert.match(again.stderr, /holdfast\.before-recovery is there already/);
+    assert.match(again.stderr, /holdfast\.before-recovery exists already/);
   });
 }
 
@@ -117,6 +117,6 @@ test('[REPLICA-118] no program opens a store that an interrupted recovery has mo
   await store.close();
   fs.mkdirSync(join(volume, 'holdfast.moved-out'));
   for (const one of [path, volume]) {
-    assert.throws(() => new FileLogStore({ path: one }), /recover was cut off: run it again/);
+    assert.throws(() => new FileLogStore({ path: one }), /recover was interrupted: run it again/);
   }
 });

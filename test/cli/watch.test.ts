@@ -58,5 +58,5 @@ test('[CLI-92] options of watch that exclude each other are bad usage', async ()
   await node.rejected(2, /prefix or --range/, 'watch', 'r/', '--range', 'a', 'b');
   await node.rejected(2, /--range takes a first key/, 'watch', '--range', 'a', 'b', 'c');
   await node.rejected(2, /put or delete, not 'puts'/, 'watch', '--events', 'puts');
-  await node.rejected(2, /ends after it starts/, 'watch', '--range', 'b', 'a');
+  await node.rejected(2, /must be after its start/, 'watch', '--range', 'b', 'a');
 });

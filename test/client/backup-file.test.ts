@@ -131,14 +131,14 @@ test('[BACKUP-11] any flipped bit and any truncation is found, with the position
     assert.match((await rejection(flipped)).message, /at byte \d+: (the checksum|a part claims)/);
   }
   for (let length = 0; length < bytes.length; length += step) {
-    assert.match((await rejection(bytes.subarray(0, length))).message, /cut off|too short/);
+    assert.match((await rejection(bytes.subarray(0, length))).message, /truncated|too short/);
   }
-  assert.match((await rejection(bytes.subarray(0, -1))).message, /cut off/);
+  assert.match((await rejection(bytes.subarray(0, -1))).message, /truncated/);
 });
 
 test('[BACKUP-11] valid parts in the wrong order are rejected', async () => {
   const bytes = await whole();
-  assert.match((await rejection(Buffer.concat([bytes, bytes]))).message, /more after the end/);
+  assert.match((await rejection(Buffer.concat([bytes, bytes]))).message, /trailing data/);
   const opening = bytes.subarray(0, 12);
   const metadata = bytes.subarray(12, 12 + 9 + bytes.readUInt32LE(13));
   const rest = bytes.subarray(12 + metadata.length);
@@ -155,17 +155,17 @@ test('[BACKUP-11] valid parts in the wrong order are rejected', async () => {
   assert.match((await rejection(await whole(METADATA, []))).message, /missing/);
   assert.match(
     (await rejection(await whole(METADATA, chunks.slice(0, -1)))).message,
-    /block|cut off/,
+    /block|truncated/,
   );
 });
 
 test('[BACKUP-11] other files, and contents that contradict metadata, are rejected', async () => {
-  assert.match((await rejection(Buffer.from('SQLite format 3'))).message, /begin like a backup/);
+  assert.match((await rejection(Buffer.from('SQLite format 3'))).message, /neither a backup/);
   assert.match((await rejection(new Uint8Array(0))).message, /too short/);
   const ofEtcd = Buffer.from(`${'00'.repeat(16)}edda0ced02000000`, 'hex');
   assert.match((await rejection(ofEtcd)).message, /snapshot of etcd.*holdfast snapshot restore/);
   const other = await rejection(await whole({ ...METADATA, revision: 41 }));
-  assert.match(other.message, /says revision 41 .* its contents are revision 40/);
+  assert.match(other.message, /header has revision 41 .* its contents are revision 40/);
   const missing = await inspectBackup(join(directory, 'nowhere')).catch((error: unknown) => error);
   assert.ok(missing instanceof HoldfastError && missing.code === 'invalid-argument');
   assert.match(missing.message, /ENOENT/);
@@ -189,7 +189,7 @@ test('[BACKUP-703] gzip is read from a file and from a stream, whatever its name
   }
   const wrongCrc = Buffer.from(packed).fill(0, packed.length - 8, packed.length - 4);
   assert.match((await rejection(wrongCrc)).message, /gzip stream is invalid/);
-  assert.match((await rejection(gzipSync(bytes.subarray(0, -1)))).message, /damaged .* cut off/);
+  assert.match((await rejection(gzipSync(bytes.subarray(0, -1)))).message, /damaged .* truncated/);
   async function* lost(): AsyncGenerator<Uint8Array> {
     yield gzipSync(bytes, { level: 0 }).subarray(0, 1_000);
     throw new HoldfastError('connection-lost', 'the connection was lost');
@@ -250,7 +250,7 @@ test('[BACKUP-704] other files are named with their remedy, and not called damag
     [latin1('age-encryption.org/v1'), /decrypt/],
     [latin1(''), /it is empty/],
     [gzipSync(''), /after gunzip, it is empty/],
-    [latin1('\n'), /does not begin like a backup/],
+    [latin1('\n'), /is neither a backup/],
   ];
   for (const [contents, remedy] of cases) {
     const error = await inspectBackup(source([contents])).catch((thrown: unknown) => thrown);

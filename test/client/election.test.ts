@@ -207,7 +207,7 @@ test('[LOCK-104] a former leader that does not know it proclaims nothing', async
   const revision = cluster.registry.view.revision;
   const error = await failure(time.until(leadership.proclaim('three')));
   assert.equal(error.code, 'not-held');
-  assert.match(error.message, /no longer led/);
+  assert.match(error.message, /no longer the leader/);
   assert.equal((await time.until(other.get('n', { revision })))?.text(), 'two');
   assert.equal(leadership.signal.aborted, true, 'and knows it now');
   await time.advance(100);

@@ -82,7 +82,7 @@ test('[API-14] the error names unreachable endpoints with the reason of each', a
   for (const address of ['a:1', 'c:1']) cluster.node(address).state = 'refusing';
   const error = await failure(time.until(registry.get('k')));
   assert.equal(error.code, 'connection-lost');
-  assert.match(error.message, /a:1: connection refused; b:1: no answer within 500 ms; c:1: conn/);
+  assert.match(error.message, /a:1: connection refused; b:1: no response within 500 ms; c:1: conn/);
 });
 
 test('[API-14] a cluster with another name is an error at once', async () => {

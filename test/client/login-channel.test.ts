@@ -76,14 +76,17 @@ test('[SRV-71] a client leaves a node that cannot prove to know its user', async
   await connection.respond({ type: 'challenge', nonce: randomBytes(16), hash: undefined });
   await connection.respond({ type: 'accepted', proof: randomBytes(32) });
   assert.equal(connection.events.length, 1);
-  assert.match(connection.events[0]!, /^closed wrong-cluster: it does not know this user/);
+  assert.match(
+    connection.events[0]!,
+    /^closed wrong-cluster: the server failed mutual authentication/,
+  );
 });
 
 test('[API-525] a client proves nothing to a node that asks for a cheap hash', async () => {
   const connection = new Connection();
   const hash = { ...newPasswordHash(), log2N: 1 };
   await connection.respond({ type: 'challenge', nonce: randomBytes(16), hash });
-  assert.match(connection.events[0]!, /^closed .*too easy to guess/);
+  assert.match(connection.events[0]!, /^closed .*too weak/);
   assert.deepEqual(connection.types, ['login']);
 });
 

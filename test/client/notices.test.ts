@@ -121,7 +121,7 @@ test('[TABLE-63] a session has one consumer; the next begins where it ended', as
   await nextOf(harnessed, notices);
   const rejected = await time.until(failure(take(registry, 1)));
   assert.equal(rejected.code, 'invalid-argument');
-  assert.match(rejected.message, /already has a consumer of its notices here/);
+  assert.match(rejected.message, /already has a consumer of its notices in this client/);
   // The consumer's last acknowledgement is pending when the next one opens, and needs a retry.
   let attempts = 0;
   cluster.fateOf = (request): Fate => {

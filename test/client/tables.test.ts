@@ -114,8 +114,8 @@ test('[TABLE-53] invalid input is rejected with the rule before anything is sent
   const other = await openTable(harnessed, 'other');
   const connection = await time.until(other.connect('monitor', 'self', 'k'));
   const error = await failure(table.disconnect(connection));
-  assert.match(error.message, /of table 'other', not 'jobs'/);
-  assert.throws(() => table.flush(connection), /of table 'other', not 'jobs'/);
+  assert.match(error.message, /belongs to table 'other', not 'jobs'/);
+  assert.throws(() => table.flush(connection), /belongs to table 'other', not 'jobs'/);
   const misread: ConnectionRef = JSON.parse('{ "id": 1, "peer": "self", "key": "k" }');
   assert.throws(() => table.flush(misread), /the connection's peer is self/);
   assert.equal(cluster.applied.length, applied + 2, 'other was opened, and connected');

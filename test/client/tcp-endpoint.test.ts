@@ -179,7 +179,7 @@ test('[API-128] a client stays with the first cluster that has a leader', async 
   assert.equal(other.code, 'wrong-cluster');
   assert.match(other.reason, /'mine' with id second, not first/);
   const early = await connectTo(unborn.address, pinned).closed;
-  assert.deepEqual(early, { reason: 'it is in no cluster yet', code: undefined });
+  assert.deepEqual(early, { reason: 'it has not joined a cluster yet', code: undefined });
 });
 
 test('[API-72] a rejection, unreadable data and a loss end a channel with a reason', async () => {

@@ -235,7 +235,7 @@ test('[API-82] a list can be sorted and filtered', async () => {
   assert.equal(await keys({ minModRevision: 3 }), 'ac');
   assert.equal(await keys({ minCreateRevision: 2, maxModRevision: 2 }), 'b');
   const sorted = registry.list({ sortBy: 'value', after: 'a' });
-  assert.match((await failure(run(sorted))).message, /key order only/);
+  assert.match((await failure(run(sorted))).message, /requires key order/);
   const odd = registry.list({ sortBy: 'colour' as 'key' });
   assert.match((await failure(run(odd))).message, /sortBy is 'colour'/);
   const everything = registry.records({ descending: true })[Symbol.asyncIterator]();

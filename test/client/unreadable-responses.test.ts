@@ -33,7 +33,7 @@ test('[API-124] an unreadable response is a distinct error, with the right outco
   const read = await failure(calls.query({ type: 'stats' }, 'linearizable', deadline));
   assert.equal(read.code, 'wrong-version');
   assert.equal(read.outcome, 'not-applied');
-  assert.match(read.message, /the node's answer cannot be read: .*; do both run one version\?/);
+  assert.match(read.message, /the node's response is malformed: .*; check that client and node/);
   const write = await failure(calls.proposeAs({ type: 'tick' }, NO_SESSION, deadline));
   assert.equal(write.code, 'wrong-version');
   assert.equal(write.outcome, 'unknown');

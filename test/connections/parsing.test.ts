@@ -34,7 +34,7 @@ test('[CONN-4] long whole numbers keep their digits, and all else is as in JSON.
     1234567890123456e1,
   ];
   assert.deepEqual(parse(long), expected);
-  assert.throws(() => parse('[0123456789012345678]'), /no JSON/);
+  assert.throws(() => parse('[0123456789012345678]'), /not valid JSON/);
   const wide = { maxDepth: 1000, maxValues: 100_000 };
   fc.assert(
     fc.property(fc.json({ stringUnit: 'grapheme' }), (text) => {

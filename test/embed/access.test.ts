@@ -204,7 +204,7 @@ test('[API-534] wrong rights and names are rejected with the rule', async () => 
   const { access } = node().registry;
   await access.addRole('plain');
   const wrong: readonly (readonly [unknown, RegExp])[] = [
-    ['everything', /no right 'everything': sessions, operate, backup, admin/],
+    ['everything', /unknown permission 'everything': sessions, operate, backup, admin/],
     [{ to: 'read' }, /a key, a prefix/],
     [{ to: 'read', key: 'a', prefix: 'b' }, /a key, a prefix/],
     [{ to: 'delete', prefix: 'a' }, /to is 'delete': read, write, lock/],

@@ -177,7 +177,9 @@ test('[BACKUP-7] nodes of the old cluster cannot talk to the restored one', asyn
   try {
     assert.notEqual(restored.status().clusterId, clusterId);
     await restored.registry.put('k', 'new');
-    await until('the old node is told', () => log.some((line) => /refused.*cluster id/.test(line)));
+    await until('the old node is told', () =>
+      log.some((line) => /rejected.*cluster id/.test(line)),
+    );
     assert.equal((await restored.registry.get('k'))?.text(), 'new');
     assert.equal((await old.registry.get('k'))?.text(), 'v');
   } finally {
@@ -195,10 +197,14 @@ test('[BACKUP-11] a rejected restore does not open the store', async () => {
   const store = new MemoryLogStore();
   const rejected: [Record<string, unknown>, string, RegExp][] = [
     [{ file: join(directory, 'absent') }, 'invalid-argument', /ENOENT/],
-    [{ id: 'not an id' }, 'invalid-argument', /id: a node id is made of/],
-    [{ id: 'z' }, 'invalid-argument', /peers names every node of the new cluster: 'z' is not in a/],
-    [{ peers: { a: 'nowhere' } }, 'invalid-argument', /peers.a: an address is host:port/],
-    [{ bumpRevision: 0 }, 'invalid-argument', /bumpRevision is at least 1/],
+    [{ id: 'not an id' }, 'invalid-argument', /id: a node id must consist of/],
+    [
+      { id: 'z' },
+      'invalid-argument',
+      /peers must list every node of the new cluster: 'z' is not in a/,
+    ],
+    [{ peers: { a: 'nowhere' } }, 'invalid-argument', /peers.a: an address must be host:port/],
+    [{ bumpRevision: 0 }, 'invalid-argument', /bumpRevision must be at least 1/],
     [{ bumpRevision: 2 ** 53 - 1 }, 'invalid-argument', /above 2\^53 - 1/],
   ];
   for (const [overrides, code, message] of rejected) {
@@ -212,7 +218,7 @@ test('[BACKUP-11] a rejected restore does not open the store', async () => {
   assert.equal(restored.revision, 2 + 7 + 0);
   assert.match(
     (await failure(restoreBackup({ file, store, id: 'a', peers }))).message,
-    /without data/,
+    /needs an empty store/,
   );
 });
 

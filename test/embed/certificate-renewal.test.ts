@@ -48,7 +48,7 @@ test('[CONF-12] new connections get the new certificate, and existing ones stay'
     http: { listen: '127.0.0.1:0' },
     log: (_level, line) => lines.push(line),
   });
-  const [, http = ''] = /answers HTTP on (\S+)/.exec(lines.join('\n')) ?? [];
+  const [, http = ''] = /serves HTTP on (\S+)/.exec(lines.join('\n')) ?? [];
   const endpoints = [node.address];
   await using client = await connect({ endpoints, tls: { ...first, ca }, exactlyOnce: false });
   assert.deepEqual(
@@ -146,6 +146,6 @@ test('[CONF-14] a certificate that is about to end is logged once a day', () => 
   while (clock.now < end + 2 * day) clock.look();
   watch.stop();
   assert.equal(said.length, 17);
-  assert.match(said[0] ?? '', /^14 this node's certificate ends in 14 days, at 21\d\d-/);
-  assert.match(said[14] ?? '', /^0 this node's certificate has ended/);
+  assert.match(said[0] ?? '', /^14 this node's certificate expires in 14 days, at 21\d\d-/);
+  assert.match(said[14] ?? '', /^0 this node's certificate expired/);
 });

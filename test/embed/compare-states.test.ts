@@ -69,7 +69,7 @@ test('[OWN-11] verify reports which member did not respond in time', async () =>
   assert.equal(diverged, false);
   assert.deepEqual(
     members.find(({ id }) => id === gone.id),
-    { id: gone.id, problem: 'no answer in time' },
+    { id: gone.id, problem: 'no response in time' },
   );
   assert.equal(members.filter(({ hash }) => hash !== undefined).length, 2);
 });

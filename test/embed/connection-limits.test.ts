@@ -72,7 +72,7 @@ test('[CONN-5] at the limit, a client that hangs gives way and an idle one stays
     return (await statusLine(next)).includes('200');
   });
   assert.match(await hanging, /503/);
-  assert.ok(log.some((line) => line.includes('it hangs, and another client needs its place')));
+  assert.ok(log.some((line) => line.includes('stalled connection closed to admit another client')));
   idle.write(headOf(RANGE.length) + RANGE);
   assert.match(await statusLine(idle), /200/);
 });

@@ -45,7 +45,7 @@ test('[LOG-509] a store that does not exist is not copied, and none is left behi
   );
 });
 
-const INCOMPLETE = { code: 'corrupt-data', message: /is incomplete, .* cut off: do it again/ };
+const INCOMPLETE = { code: 'corrupt-data', message: /is incomplete, .* interrupted: do it again/ };
 const log = (): void => {};
 const VOTE = { term: term(3), votedFor: undefined };
 
@@ -168,7 +168,7 @@ test('[LOG-41] a repeated copy says which store is the later one, if that is cer
   const entry = { entries: entries(10, 10) };
   const laterTerm = { metadata: { ...VOTE, term: term(4) } };
   const replaced = { ...laterTerm, truncateFrom: index(8), entries: entries(8, 8, { term: 4 }) };
-  const keepTarget = /the node has run on the target \(memory\): keep it, not the source/;
+  const keepTarget = /the node last ran on the target \(memory\): keep that, not the source/;
   const uncertain = /on which of them the node has run last/;
   for (const [inSource, inTarget, message] of [
     [{}, entry, keepTarget],

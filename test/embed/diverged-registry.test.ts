@@ -16,7 +16,7 @@ describe('a diverged node', { concurrency: 2 }, () => {
     await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
     const { registry } = cluster.node('b');
     await cluster.order(10);
-    assert.match(await cluster.messageOf('b'), /machine orders did something else/);
+    assert.match(await cluster.messageOf('b'), /machine orders diverged from the leader/);
     await cluster.node('a').registry.put('key', 'value');
     await assert.rejects(registry.get('key', { timeout: '30s' }), {
       code: 'wrong-version',

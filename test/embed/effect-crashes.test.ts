@@ -49,7 +49,7 @@ for (const [attempts, when] of [
       const machine = client.machine(counter);
       await machine.propose(null, { timeout: '30s' });
       const crashed = await Promise.race(all.map(({ ended }, i) => ended.then(() => i)));
-      await until('the warning', () => said('until the voters are complete').length > 0);
+      await until('the warning', () => said('until all voters are back').length > 0);
       await machine.propose(null, { timeout: '30s' });
       await sleep(500);
       assert.deepEqual(calls(), ['call 1.1']);

@@ -230,13 +230,13 @@ test('[TREE-47] bad input is rejected with the rule', async () => {
     const path = ['a', 'b', 'c'] as unknown as ['a'];
     const deep = await failure(hashTree.prefixHash(path, { node: 'a' }));
     assert.equal(deep.code, 'invalid-argument');
-    assert.match(deep.message, /a path is \[\], \[prefix\] or \[prefix, subPrefix\]/);
+    assert.match(deep.message, /a path must be \[\], \[prefix\] or \[prefix, subPrefix\]/);
     const bucket = await failure(hashTree.bucket([], 1, 1024, { node: 'a' }));
     assert.equal(bucket.code, 'invalid-argument');
     assert.match(bucket.message, /0 to 1023/);
     const segment = await failure(hashTree.keyHashes(['a', 'b'], -1, { node: 'a' }));
     assert.match(segment.message, /whole number/);
     const outsider = await failure(hashTree.reset({ node: 'nobody' }));
-    assert.match(outsider.message, /nobody is no member/);
+    assert.match(outsider.message, /nobody is not a member/);
   });
 });

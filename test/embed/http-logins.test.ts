@@ -190,7 +190,7 @@ test('[HTTP-32] a password gives a cookie that holds at all nodes, until logout'
   }
   assert.notEqual((await enter('ada')).cookie, cookie);
   const stale = await ask('GET /ui/cluster', { headers });
-  assert.match(stale.text, /your login has ended/);
+  assert.match(stale.text, /your credential expired or was revoked/);
   assert.match(stale.setCookie, /Max-Age=0;/);
 });
 

@@ -86,7 +86,7 @@ test('[HTTP-2] a node that waits for the initial members is live, but not ready'
   assert.deepEqual(await get(listen, '/livez'), [200, 'ok\n']);
   const [status, reason] = await get(listen, '/readyz');
   assert.equal(status, 503);
-  assert.match(reason, /waits for its founding peers/);
+  assert.match(reason, /waits for the other initial members/);
   abort.abort();
   await assert.rejects(starting, { code: 'aborted' });
   await assert.rejects(get(listen, '/livez'));
@@ -109,7 +109,7 @@ test('[HTTP-2] a start can be aborted while the port for HTTP opens', async () =
     http: { listen: http },
     signal: abort.signal,
     log: (_level, line) => {
-      if (line.includes('answers HTTP')) abort.abort();
+      if (line.includes('serves HTTP')) abort.abort();
     },
   });
   await assert.rejects(starting, { code: 'aborted' });
@@ -126,7 +126,7 @@ test('[HTTP-2] a node whose store takes long to open lives, and says so', async 
   await until('it answers', () => get(listen, '/livez').then(Boolean, () => false));
   const [status, reason] = await get(listen, '/readyz');
   assert.equal(status, 503);
-  assert.match(reason, /it opens its store, and reads the log in it/);
+  assert.match(reason, /it is opening its store and reading its log/);
   const [reported] = await statusOf({ endpoints: [listen] });
   assert.match(String(reported?.error), /still opening its store/);
   const connecting = connect({ endpoints: [listen] });
@@ -153,7 +153,7 @@ test('[HTTP-2] a node that restores its state lives, and says how far it is', as
   await until('it answers', () => get(listen, '/livez').then(Boolean, () => false));
   const [status, reason] = await get(listen, '/readyz');
   assert.equal(status, 503);
-  assert.match(reason, /it restores its state from a snapshot: 0%/);
+  assert.match(reason, /it is restoring its state from a snapshot: 0%/);
   go();
   const after = await starting;
   assert.equal((await after.registry.get('k'))?.text(), '9');

@@ -188,7 +188,7 @@ test('[JOB-14] in a full state, a job that is too large to claim holds up no oth
   huge.work(() => undefined);
   large.work(() => void runs++);
   await until('four runs', () => runs === 4);
-  assert.match(warnings.join('\n'), /jobs of huge cannot run here: .*short of memory/);
+  assert.match(warnings.join('\n'), /jobs of huge cannot run in this process: .*short of memory/);
 });
 
 test('[JOB-15] a role reaches only its queues', async (t) => {
@@ -224,7 +224,7 @@ test('[JOB-15] a role reaches only its queues', async (t) => {
   await jobs.queue('mail/out').add('mail');
   await until('the mail', () => seen.length > 0);
   assert.deepEqual(seen, ['mail']);
-  assert.equal(warnings.filter((text) => text.includes('cannot run here')).length, 2);
+  assert.equal(warnings.filter((text) => text.includes('cannot run in this process')).length, 2);
 });
 
 test('[JOB-17] jobs that are declared below their level begin when it rises', async (t) => {
@@ -239,7 +239,7 @@ test('[JOB-17] jobs that are declared below their level begin when it rises', as
   const node = await cluster.leader();
   let runs = 0;
   node.jobs.cron('tick', '* * * * * *', () => runs++);
-  const early = { code: 'wrong-version', message: /^jobs need level 5/ };
+  const early = { code: 'wrong-version', message: /^jobs need cluster level 5/ };
   await assert.rejects(node.jobs.queue('q').add(1), early);
   await assert.rejects(node.jobs.queue('q').op(1), early);
   await node.raiseLevel();

@@ -18,7 +18,7 @@ test('[OWN-1] leaderships gives the term, and a signal for its end', async () =>
   const { value: second } = await awaited;
   assert.ok(second !== undefined && second.term > first.term);
   assert.equal(first.signal.aborted, true);
-  assert.match(String(first.signal.reason), /no longer leads term/);
+  assert.match(String(first.signal.reason), /no longer the leader of term/);
   await next.stop();
   assert.equal(second.signal.aborted, true);
 });

@@ -83,7 +83,7 @@ test('[SM-210] [SM-853] an edit is noticed on replay, and the earlier code heals
     assert.equal(node.status().ready, false);
     assert.match(formatMetrics(node.metrics()), /holdfast_machine_diverged\{machine="seats"\} 1/);
     assert.equal(
-      logged(new RegExp(`seats did something else at log index ${indexes[2]} `)).length,
+      logged(new RegExp(`seats diverged from the leader at log index ${indexes[2]},`)).length,
       1,
     );
   }

@@ -88,7 +88,7 @@ test('[SM-105] a dropped machine has no effects, and its handler is aborted', as
   const count = signals.length;
   await new Promise((resolve) => setTimeout(resolve, 300));
   assert.equal(signals.length, count, 'nothing is called again');
-  assert.equal(isOver, false, 'a program that waits for the end of its node goes on');
+  assert.equal(isOver, false, 'a program that waits for the end of its node keeps running');
 });
 
 test('[SM-101] history names the client that dropped a machine', async () => {
@@ -107,5 +107,8 @@ test('[SM-101] history names the client that dropped a machine', async () => {
   );
   assert.equal(revision?.session?.client?.name, 'operator');
   await assert.rejects(client.registry.dropMachine('jobs'), { code: 'no-such-machine' });
-  await assert.rejects(client.registry.dropMachine(jobs as never), /dropped by its name, not by/);
+  await assert.rejects(
+    client.registry.dropMachine(jobs as never),
+    /takes the name of a state machine, not/,
+  );
 });

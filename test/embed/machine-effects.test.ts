@@ -135,11 +135,11 @@ test('[SM-83] a node has one handler for each machine, and only for its own mach
   await using node = await Holdfast.start({ ...options, machines });
   const stop = new AbortController();
   const handling = node.machine(mails).effects(ignore, { signal: stop.signal });
-  await assert.rejects(node.machine(mails).effects(ignore), /already has a handler/);
+  await assert.rejects(node.machine(mails).effects(ignore), /already has an effect handler/);
   stop.abort();
   await handling;
   const other = defineStateMachine({ name: 'mails', state: () => ({}), apply: () => undefined });
-  await assert.rejects(node.machine(other).effects(ignore), /has another state machine: give/);
+  await assert.rejects(node.machine(other).effects(ignore), /runs a different state machine: give/);
 });
 
 test('[SM-84] a node that is stopped first finishes the effects that it has begun', async () => {

@@ -127,7 +127,7 @@ describe('replicas', { concurrency: 2 }, () => {
       () => (isStarted = true),
       () => undefined,
     );
-    const hasDiverged = () => service.log.some((line) => /did something else/.test(line));
+    const hasDiverged = () => service.log.some((line) => /diverged from the leader/.test(line));
     for (; !hasDiverged(); await sleep(20)) await first!.machine(right).propose(10);
     await sleep(2000);
     assert.equal(isStarted, false);

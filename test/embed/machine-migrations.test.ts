@@ -91,15 +91,17 @@ test('[SM-890] while a generator migrates, the leader stays and renews sessions'
       while (!migration.mayEnd) yield;
     }),
   );
-  await cluster.all('the approval', ({ waitsFor }) => /holds the level/.test(waitsFor ?? ''));
+  await cluster.all('the approval', ({ waitsFor }) => /runs with holdLevel/.test(waitsFor ?? ''));
   await until('a leader', () => nodes.some((node) => node.status().role === 'leader'));
   const session = await nodes[0]!.registry.openSession({ ttl: '6s' });
   try {
     await nodes[0]!.raiseLevel();
-    await cluster.all('the migration', ({ waitsFor }) => /it migrates/.test(waitsFor ?? ''));
+    await cluster.all('the migration', ({ waitsFor }) =>
+      /its migration is running/.test(waitsFor ?? ''),
+    );
     const { term } = nodes[0]!.status();
     const early = nodes[0]!.registry.get('key', { timeout: '7s' });
-    await assert.rejects(early, /migrates machine seats to version 2/);
+    await assert.rejects(early, /migrating machine seats to version 2/);
     assert.deepEqual([nodes[0]!.status().term, session.signal.aborted], [term, false]);
     migration.mayEnd = true;
     assert.deepEqual(await cluster.seats(), ['converted']);
@@ -152,12 +154,14 @@ async function paused(cluster: Awaited<ReturnType<typeof deployment>>) {
       migration.end();
     }),
   );
-  await cluster.all('the approval', ({ waitsFor }) => /holds the level/.test(waitsFor ?? ''));
+  await cluster.all('the approval', ({ waitsFor }) => /runs with holdLevel/.test(waitsFor ?? ''));
   await until('a leader', () => cluster.nodes.some((node) => node.status().role === 'leader'));
   const session = await cluster.nodes[0]!.registry.openSession({ ttl: '8s' });
   await cluster.nodes[1]!.transfer('b');
   await cluster.nodes[0]!.raiseLevel();
-  await cluster.all('the migration', ({ waitsFor }) => /it migrates/.test(waitsFor ?? ''));
+  await cluster.all('the migration', ({ waitsFor }) =>
+    /its migration is running/.test(waitsFor ?? ''),
+  );
   return Object.assign(migration, { session });
 }
 
@@ -213,7 +217,7 @@ test('[SM-858] a node that alone has a migration for the version diverges', asyn
       () => false,
     ),
   );
-  await cluster.all('the approval', ({ waitsFor }) => /holds the level/.test(waitsFor ?? ''));
+  await cluster.all('the approval', ({ waitsFor }) => /runs with holdLevel/.test(waitsFor ?? ''));
   await cluster.nodes[0]!.raiseLevel();
   await until('c to diverge', () => /diverged/.test(cluster.nodes[2]!.status().machineFault ?? ''));
 });

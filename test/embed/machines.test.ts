@@ -146,6 +146,6 @@ test('[SM-59] definitions without a name, or under another one, are rejected', a
   assert.throws(() => node.machine(nameless), { code: 'invalid-argument', message: /has no name/ });
   assert.throws(() => defineStateMachine({ name: 'a b', state: () => ({}), apply: () => 0 }), {
     code: 'invalid-argument',
-    message: /name "a b": it has 1 to 64 letters/,
+    message: /name "a b": it must have 1 to 64 letters/,
   });
 });

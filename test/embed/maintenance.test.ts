@@ -175,7 +175,7 @@ test('[TREE-53] reinstall is rejected for a single node, or while another is awa
   // The reinstall was rejected, so the node keeps serving.
   assert.equal((await one.registry.get('k'))?.text(), '2');
   const unknown = await failure(client.reinstall('zz'));
-  assert.match(unknown.message, /zz is no member: there are a, b, c/);
+  assert.match(unknown.message, /zz is not a member; the members are a, b, c/);
 });
 
 /** A store whose second `open` waits for `begin`. */

@@ -79,7 +79,7 @@ test('[B1] opening a map again returns the same one, and rejects other options',
     assert.equal(again, map);
     assert.equal(await one.map(name, { schema }), map);
     const other = await failure(one.map(name, { schema, prune: true }), 'map-conflict');
-    assert.match(other.message, /open here with prune false, not true/);
+    assert.match(other.message, /already open in this client with prune false, not true/);
     const typed = await failure(one.map(name, { schema: z.string() }), 'map-conflict');
     assert.match(typed.message, /another schema/);
     const remote = await failure(two.map(name, { persist: false }), 'map-conflict');

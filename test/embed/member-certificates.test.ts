@@ -112,7 +112,10 @@ test('[NODE-111] a client cannot add itself as a node by its certificate', async
   const endpoints = Object.values(peers);
   await using client = await connect({ endpoints, tls: pair('web') });
   const adding = client.addMember({ id: 'web', address: addresses[3]! });
-  await assert.rejects(adding, { code: 'membership-refused', message: /no client lets itself in/ });
+  await assert.rejects(adding, {
+    code: 'membership-refused',
+    message: /a client cannot add itself as a member/,
+  });
 });
 
 test("[NODE-112] a member's join token lets in a node without a name of its own", async () => {
@@ -146,7 +149,7 @@ test('[NODE-113] nodes can share one certificate, and their status warns of it',
   await using client = await connect({ endpoints: Object.values(peers), tls: pair('web') });
   await client.registry.put('k', 'v');
   const reported = (await client.status()).map(({ status }) => status?.open);
-  assert.deepEqual(reported, [undefined, 'any certificate of the authority may join as a node']);
+  assert.deepEqual(reported, [undefined, 'any certificate from the CA may join as a node']);
 });
 
 test('[NODE-113] the option peerCertificates replaces the default rule', async () => {

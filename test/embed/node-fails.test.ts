@@ -33,7 +33,7 @@ test('[API-63] calls to a node that stopped itself fail at once, with its reason
   const node = await Holdfast.start({ id: 'a', listen, store, settings: SETTINGS });
   await node.registry.put('k', 'v');
   store.breaks = true;
-  const why = /this registry is closed: its node stopped: the store came back with entries up to 0/;
+  const why = /this registry is closed: its node stopped: the store reopened with entries up to 0/;
   await failure(node.registry.put('k', 'w'));
   const waiting = await failure(node.registry.get('k', { timeout: '1m' }));
   assert.match(waiting.message, why);

@@ -34,7 +34,7 @@ const create = (synchronous: unknown) => () =>
 test('[API-959] SqliteLogStore takes only those values of synchronous that sync each write', () => {
   for (const safe of [undefined, 'full', 'extra', 'FULL', 2, 3]) assert.doesNotThrow(create(safe));
   for (const unsafe of ['off', 'normal', 'ful', '', 0, 1, false, true, null]) {
-    const error = { code: 'invalid-argument', message: /synchronous is full or extra/ };
+    const error = { code: 'invalid-argument', message: /synchronous must be full or extra/ };
     assert.throws(create(unsafe), error, String(unsafe));
   }
 });

@@ -93,7 +93,10 @@ cases.set(
     assert.equal((await fetch(`http://${spare!.address}/readyz`)).status, 200);
     const [{ status } = {}] = await statusOf({ endpoints: [spare!.address] });
     assert.deepEqual([status?.role, status?.members.length], ['spare', 4]);
-    await assert.rejects(spare!.removeMember(service.leader!.id), /follow its replicas/);
+    await assert.rejects(
+      spare!.removeMember(service.leader!.id),
+      /manages its members automatically/,
+    );
 
     const reported = await addressesReportedBy(service.leader!);
     assert.deepEqual(

@@ -19,7 +19,7 @@ test('[SHUTDOWN-1] only the option takes signals, from the call until the stop',
   const starting = Holdfast.start({ ...alone(), shutdown: true });
   assert.deepEqual(added(), [1, 1, 0]);
   const first = await starting;
-  assert.throws(() => first.onShutdown('close' as never), /onShutdown is a function/);
+  assert.throws(() => first.onShutdown('close' as never), /onShutdown must be a function/);
   const second = await Holdfast.start({ ...alone(), shutdown: { signals: ['SIGTERM', 'SIGHUP'] } });
   assert.deepEqual(added(), [1, 1, 1]);
   await Promise.all([first.stop(), first.stopped]);
@@ -36,15 +36,15 @@ test('[SHUTDOWN-1] only the option takes signals, from the call until the stop',
 
 test('[SHUTDOWN-1] a wrong value of the option is rejected with its rule', async () => {
   const cases: [unknown, RegExp][] = [
-    ['true', /shutdown is true, false, or an object/],
-    [null, /shutdown is true, false, or an object/],
+    ['true', /shutdown must be true, false, or an object/],
+    [null, /shutdown must be true, false, or an object/],
     [() => {}, /an object like \{ drain/],
-    [['SIGTERM'], /shutdown is true, false, or an object/],
+    [['SIGTERM'], /shutdown must be true, false, or an object/],
     [{ drainTimout: '1s' }, /did you mean 'drainTimeout'/],
-    [{ drain: Promise.resolve() }, /shutdown.drain is a function/],
+    [{ drain: Promise.resolve() }, /shutdown.drain must be a function/],
     [{ drainTimeout: 'soon' }, /shutdown.drainTimeout is 'soon'/],
-    [{ signals: 'SIGTERM' }, /shutdown.signals lists signals/],
-    [{ signals: [] }, /shutdown.signals lists signals/],
+    [{ signals: 'SIGTERM' }, /shutdown.signals must list signals/],
+    [{ signals: [] }, /shutdown.signals must list signals/],
     [{ signals: ['TERM'] }, /not 'TERM'/],
     [{ signals: ['SIGKILL'] }, /not 'SIGKILL'/],
   ];

@@ -134,9 +134,9 @@ test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LO
   await cluster.stop([late]);
 
   await cluster.restart([lone], { skipEntries });
-  const difference = `${lone} is to skip ${skipEntries[0]} and ${immune} is not`;
+  const difference = `${lone} is set to skip ${skipEntries[0]} and ${immune} is not`;
   await cluster.logged([lone, immune], new RegExp(difference));
-  assert.doesNotMatch(cluster.log(lone), /error skips|leads in term/);
+  assert.doesNotMatch(cluster.log(lone), /error skips|is the leader in term/);
 
   const rejected = await failure(cluster.restart([immune], { skipEntries }));
   assert.equal(rejected.code, 'configuration-mismatch');
@@ -231,7 +231,7 @@ test('[SKIP-8] [SKIP-10] a raw state machine never sees a skipped entry', LONG, 
   const leader = cluster.node(await cluster.node('a').waitForLeader());
   const texts = Array.from({ length: 200 }, (_, i) => (i === 150 ? 'poison' : `${i}`));
   for (const text of texts) leader.propose(Buffer.from(text)).catch(() => undefined);
-  assert.match(await cluster.failure(), /a start with the log level debug names the entry/);
+  assert.match(await cluster.failure(), /start with the log level debug to find the entry/);
   await cluster.restart(IDS, { logLevel: 'debug' });
   const skipEntries = await cluster.tokens();
 

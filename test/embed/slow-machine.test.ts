@@ -192,5 +192,5 @@ test('[OWN-8] a query that has to wait for another turn is served in it', async 
   next();
   await Promise.all([1, 2, 3].map(() => node.query(bytes('')).then(() => turns.add(turn))));
   assert.equal(turns.size, 3);
-  assert.match(log.join(), /took \d+ ms to answer a query, and the node did nothing else/);
+  assert.match(log.join(), /took \d+ ms to run a query, and the node did nothing else/);
 });

@@ -94,7 +94,7 @@ test('[API-62] a client is rejected at once by a node with another state machine
   }).catch((thrown: unknown) => thrown);
   assert.ok(error instanceof HoldfastError);
   assert.equal(error.code, 'invalid-argument');
-  assert.match(error.message, /serves no clients: it runs a state machine of its own/);
+  assert.match(error.message, /serves no clients: it runs a custom state machine/);
 });
 
 test('[API-58] a single node is a cluster, and can take any free port', async () => {
@@ -133,8 +133,8 @@ test('[API-59] options that break a rule are rejected with the rule', async () =
   const store = new MemoryLogStore();
   const good = { id: 'a', listen: '127.0.0.1:7999', store };
   const wrong: [options: object, rule: RegExp][] = [
-    [{ ...good, id: 'a b' }, /^id: a node id is made of letters(?!.*peers)/],
-    [{ ...good, listen: 'localhost' }, /^listen: an address is host:port(?!.*peers)/],
+    [{ ...good, id: 'a b' }, /^id: a node id must consist of letters(?!.*peers)/],
+    [{ ...good, listen: 'localhost' }, /^listen: an address must be host:port(?!.*peers)/],
     [{ ...good, store: {} }, /store/],
     [{ ...good, peers: { b: '127.0.0.1:8000' } }, /a is not in b/],
     [
@@ -142,7 +142,7 @@ test('[API-59] options that break a rule are rejected with the rule', async () =
       /peers gives 127.0.0.1:7999 to both a and b/,
     ],
     [{ ...good, registry: { defaultTtl: 'soon' } }, /defaultTtl is 'soon': a duration is/],
-    [{ ...good, registry: { maxInFlight: 0 } }, /maxInFlight is at least 1/],
+    [{ ...good, registry: { maxInFlight: 0 } }, /maxInFlight must be at least 1/],
     [{ ...good, registry: { sesionTtl: 1 } }, /sesionTtl/],
     [{ ...good, stateMachine: {} }, /stateMachine: apply: this method is missing/],
     [
@@ -223,9 +223,9 @@ test('a node listens at its address in peers, unless given another', async () =>
   for (const peers of [{}, { b: address }]) {
     await assert.rejects(Holdfast.start({ ...options, peers }), { code: 'invalid-argument' });
   }
-  await assert.rejects(Holdfast.start(options), /say where to listen.* address in peers/);
+  await assert.rejects(Holdfast.start(options), /set listen to.* address in peers/);
   const wrong = Holdfast.start({ ...options, peers: { a: '127.0.0.1' } });
-  await assert.rejects(wrong, /^HoldfastError: peers\.a: an address is host:port/);
+  await assert.rejects(wrong, /^HoldfastError: peers\.a: an address must be host:port/);
   const others = Holdfast.start({ ...options, peers: { b: address } });
   await assert.rejects(others, /address in peers; they have b, and not 'a'$/);
   const list = { ...options, peers: [address] as never };
@@ -244,7 +244,10 @@ test('[NODE-92] an id that was given to two processes ends the start of one', as
   const right = start(a);
   // The node listens on all interfaces, as in a container, so only a connection shows the mistake.
   const wrong = start(b.replace('127.0.0.1', '0.0.0.0'));
-  await assert.rejects(wrong, { code: 'configuration-mismatch', message: /is called a, but runs/ });
+  await assert.rejects(wrong, {
+    code: 'configuration-mismatch',
+    message: /is called a, but the peer list gives/,
+  });
   ending.abort();
   await assert.rejects(right, { code: 'aborted' });
 });

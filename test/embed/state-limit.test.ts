@@ -53,13 +53,13 @@ test('[SRV-60] at the memory limit, writes are rejected until keys are deleted',
   assert.ok(count > 200, `only ${count} keys`);
   assert.equal(rejection.code, 'state-full');
   assert.equal(rejection.outcome, 'not-applied');
-  assert.match(rejection.message, /takes 0\.3 MiB of the 0\.3 MiB that c has for it; delete keys/);
+  assert.match(rejection.message, /uses 0\.3 MiB of the 0\.3 MiB that c allows; delete keys/);
   for (const { status } of await statusOf({ endpoints })) {
     assert.equal(status?.state?.limitBytes, SMALL_BYTES);
     assert.ok(status.state.usedBytes > 0.8 * SMALL_BYTES);
   }
   await until('every node warns', () =>
-    ['a', 'b', 'c'].every((id) => lines.some((line) => line.startsWith(`${id}: the state takes`))),
+    ['a', 'b', 'c'].every((id) => lines.some((line) => line.startsWith(`${id}: the state uses`))),
   );
 
   const more = Array.from({ length: 20 }, (_, i) => op.put(`more/${i}`, 'x'.repeat(100)));

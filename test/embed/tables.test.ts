@@ -257,7 +257,10 @@ everyWay('[T10] an exit notice closes a session that does not trap exits', async
   assert.deepEqual(summary(seen[1]!).slice(0, 4), ['exit', 'link', 'mine', exit.id]);
   assert.equal(seen[0]?.revision, seen[1]?.revision, 'all of it is one revision');
   assert.deepEqual(await table.toList(), []);
-  await assert.rejects(session.keepAlive(), { code: 'session-expired', message: /exit notice/ });
+  await assert.rejects(session.keepAlive(), {
+    code: 'session-expired',
+    message: /table entry linked to it/,
+  });
   assert.ok(session.signal.aborted);
   await assert.rejects(table.store('k', 'v', { session }), { code: 'session-expired' });
   await end();

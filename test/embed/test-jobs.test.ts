@@ -40,7 +40,7 @@ test('[JOB-2] mistakes are reported where they are made', async () => {
   const cron = (when: unknown) => () => jobs.cron('r', when as CronOptions, fail);
   assert.throws(cron('0 2 * * ? *'), /EventBridge/);
   assert.throws(cron({ cron: '@daily', timeZone: 'Europe/Berln' }), /Europe\/Berlin/);
-  assert.throws(cron({ cron: '@daily', overlap: true }), /overlap is/);
+  assert.throws(cron({ cron: '@daily', overlap: true }), /overlap must be/);
   assert.throws(cron({ cron: '@daily', limit: 2 }), /limit/);
   assert.throws(cron({ cron: '@daily', attempts: 0 }), /attempts is 0/);
   assert.throws(() => jobs.cron('r', '@daily', undefined as never), /give a function/);
@@ -53,10 +53,10 @@ test('[JOB-2] mistakes are reported where they are made', async () => {
   assert.throws(() => jobs.cron('q', '@daily', fail), /already has a handler/);
   await assert.rejects(queue.add({ at: new Date() }), { code: 'invalid-value' });
   await assert.rejects(queue.add('x'.repeat(300_000)), { code: 'too-large' });
-  await assert.rejects(queue.add(1, { at: Date.now() as never }), /at is a valid Date/);
+  await assert.rejects(queue.add(1, { at: Date.now() as never }), /`at` must be a valid Date/);
   await assert.rejects(queue.add(1, { at: now, delay: '1s' }), /not both/);
-  await assert.rejects(queue.add(1, { key: 7 as never }), /key is text/);
-  await assert.rejects(jobs.list({ state: 'failed' as never }), /state is/);
+  await assert.rejects(queue.add(1, { key: 7 as never }), /key must be a string/);
+  await assert.rejects(jobs.list({ state: 'failed' as never }), /state must be/);
   assert.deepEqual(await jobs.list(), []);
 });
 

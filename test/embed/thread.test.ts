@@ -144,7 +144,7 @@ cases.set("[REPLICA-33] effects run on the program's thread, with all their opti
   );
   await assert.rejects(
     machine.effects(() => {}),
-    /already has a handler/,
+    /already has an effect handler/,
   );
   await machine.propose(null);
   await machine.propose(null);
@@ -195,7 +195,9 @@ cases.set(
 
 cases.set('[REPLICA-36] a mistake on either thread rejects the start', async () => {
   await rejects('node.js', /a new Worker is expected/);
-  await rejects({}, /store with thread.*serveThread/, { store: new MemoryLogStore() });
+  await rejects({}, /store cannot be used with thread.*serveThread/, {
+    store: new MemoryLogStore(),
+  });
   await rejects(new Worker('', { eval: true }), /must call Holdfast.serveThread/);
   await rejects(new Worker('throw new Error("no module")', { eval: true }), /no module/);
   const misspelt = nodeWorker({ ...alone, pears: {} });

@@ -172,5 +172,5 @@ test('[ETCD-103] other forms are accepted or rejected as proto3 says', () => {
   const { ours } = readByBoth('LeaseRevokeRequest', '{"ID":"9.223372036854775807e18"}');
   assert.deepEqual(ours, { ID: '9223372036854775807' });
   const latin1 = Buffer.from('{"name":"é"}', 'latin1');
-  assert.throws(() => jsonCodec.decode('AuthRoleAddRequest', latin1), /no UTF-8/);
+  assert.throws(() => jsonCodec.decode('AuthRoleAddRequest', latin1), /not valid UTF-8/);
 });

@@ -95,5 +95,5 @@ test('[ETCD-104] a WebSocket is rejected with what to do instead', async () => {
   const sent = request(`http://${on().node.address}/v3/watch`, { headers, agent: false }).end();
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
   assert.equal(response.statusCode, 501);
-  assert.match((await response.toArray()).join(''), /no WebSockets: send POST/);
+  assert.match((await response.toArray()).join(''), /WebSockets are not supported: send POST/);
 });

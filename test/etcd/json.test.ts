@@ -93,7 +93,7 @@ test('[ETCD-22] what is rejected has the code and text of etcd, and a status of 
     assert.deepEqual([status, code], [400, 3]);
     assert.match(String(message), text);
   }
-  assert.match(JSON.stringify(await callText('/v3/kv/range', '{')), /the body is no JSON/);
+  assert.match(JSON.stringify(await callText('/v3/kv/range', '{')), /the body is not valid JSON/);
   const none = await call('/v3/kv/none', {});
   assert.equal(none.status, 404);
   close();
@@ -208,7 +208,7 @@ test('[ETCD-24] without the option http, only clients of etcd are served', async
   assert.equal((await call('/health', undefined)).status, 200);
   const metrics = await call('/metrics', undefined);
   assert.equal(metrics.status, 404);
-  assert.match(JSON.stringify(metrics.body), /this port answers clients of etcd only/);
+  assert.match(JSON.stringify(metrics.body), /this port serves etcd clients only/);
   close();
 });
 

@@ -128,5 +128,8 @@ test('[ETCD-30] who is gone before the token was checked gets no channel', async
   const found = callers.find({ token: 'x' });
   callers.close();
   const { calls } = await found;
-  await assert.rejects(calls.query('stats', { type: 'stats' }, 'local', 0), /the client is gone/);
+  await assert.rejects(
+    calls.query('stats', { type: 'stats' }, 'local', 0),
+    /the client has disconnected/,
+  );
 });

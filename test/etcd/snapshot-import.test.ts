@@ -165,13 +165,13 @@ test('[BACKUP-700] the restore and the node name the setting that large values n
 test('[BACKUP-703] a stream that goes on after a snapshot is not read to its end', async () => {
   const zeros = Array<Buffer>(40).fill(Buffer.alloc(MIB));
   const file = Readable.from([sealed(database(SMALL)), ...zeros]);
-  await assert.rejects(restore('', { file }), { code: 'corrupt-data', message: /more after the/ });
+  await assert.rejects(restore('', { file }), { code: 'corrupt-data', message: /trailing data/ });
 });
 
 test('[BACKUP-701] access stays closed, and users have the passwords that are given', async (t) => {
   await assert.rejects(restore(CLOSED), invalid(/give at least the password of root/));
   await assert.rejects(restore(CLOSED, { passwords: { eve: 'x' } }), invalid(/no user 'eve'/));
-  await assert.rejects(restore(CLOSED, { passwords: { root: '' } }), invalid(/not empty/));
+  await assert.rejects(restore(CLOSED, { passwords: { root: '' } }), invalid(/must not be empty/));
   const [store, passwords] = [new MemoryLogStore(), { root: 'r', ada: 'a' }];
   const restored = await restore(CLOSED, { store, passwords });
   const expected = { revision: 5, users: 4, accessClosed: true, lostPasswords: ['bob'] };
@@ -203,9 +203,9 @@ test('[BACKUP-702] a damaged or cut snapshot is rejected with name and cause', a
   // Pages 2 and 3 are the leaves of the keys, and page 4 is their branch.
   const [leaf, branch] = [2 * PAGE_BYTES, 4 * PAGE_BYTES];
   const cases: readonly (readonly [Buffer, string])[] = [
-    [plain.subarray(0, 40), 'it is cut off'],
-    [plain.subarray(0, branch), 'it is cut off: it has 16384 bytes instead of 24608'],
-    [sealed(plain).subarray(0, -1), 'it is cut off'],
+    [plain.subarray(0, 40), 'it is truncated'],
+    [plain.subarray(0, branch), 'it is truncated: it has 16384 bytes instead of 24608'],
+    [sealed(plain).subarray(0, -1), 'it is truncated'],
     [plain, 'the SHA-256 at its end is missing'],
     [sealed(plain).fill(9, leaf + 99, leaf + 100), 'the SHA-256 at its end does not match'],
     [sealed(changed(32, 3)), 'page 0: its checksum'],
@@ -213,11 +213,11 @@ test('[BACKUP-702] a damaged or cut snapshot is rejected with name and cause', a
     [sealed(changed(leaf + 8, 16)), 'page 2: it is neither'],
     [sealed(changed(leaf + 11, 9)), 'page 2: it claims 2307 entries'],
     [sealed(changed(leaf + 31, 1)), 'page 2: an entry goes beyond'],
-    [sealed(changed(branch + 24, 4)), 'page 4: the pages form no tree'],
+    [sealed(changed(branch + 24, 4)), 'page 4: the pages do not form a tree'],
     [sealed(changed(branch + 24, 200)), 'page 200: the database has only 6 pages'],
-    [sealed(database({ other: [] })), "it is a database of bbolt without etcd's buckets"],
+    [sealed(database({ other: [] })), "it is a bbolt database without etcd's buckets"],
     [sealed(database({ ...SMALL, key: SMALL.key.toReversed() })), 'its revisions are out of order'],
-    [sealed(database({ ...SMALL, key: [put(2 ** 53, 'k', '')] })), 'is no revision below 2^53'],
+    [sealed(database({ ...SMALL, key: [put(2 ** 53, 'k', '')] })), 'is not a revision below 2^53'],
     [sealed(database({ ...SMALL, key: [put(2, 'k', '', { version: 0 })] })), 'lacks its version'],
   ];
   for (const [contents, cause] of cases) {

@@ -190,12 +190,12 @@ const BUGS: Readonly<Record<string, Bug>> = {
   },
   'destroy empties the directory': {
     edits: [[`name.startsWith('log.db')`, 'true']],
-    foundBy: /destroy refuses/,
+    foundBy: /destroy rejects/,
     says: /^`destroy` must delete the store's files, and keep .* but left \[\]/,
   },
   'destroy removes the directory': {
     edits: [['const own =', 'return rmSync(this.#directory, { recursive: true }); const own =']],
-    foundBy: /destroy refuses/,
+    foundBy: /destroy rejects/,
     says: /^`destroy` must delete the store's files, and keep .* but left \[\]/,
   },
   'close needs an open database': {

@@ -217,8 +217,8 @@ test('[SM-15] a definition that cannot work is rejected at once', () => {
     [{ ...good, aply: 1 }, /did you mean 'apply'/],
     [{ ...good, apply: undefined }, /the functions state and apply/],
     [{ ...good, command: { by: 'number' } }, /command takes a schema/],
-    [{ ...good, version: 0 }, /version 0: it is a whole number from 1/],
-    [{ ...good, state: () => 1 }, /it returns an object/],
+    [{ ...good, version: 0 }, /version 0: it must be a whole number from 1/],
+    [{ ...good, state: () => 1 }, /it must return an object/],
     [{ ...good, state: async () => ({}) }, /state: it returned a promise: it must not be async/],
     [{ ...good, state: () => Promise.reject(new Error('unheard')) }, /must not be async/],
     [{ ...good, state: () => ({ at: new Date() }) }, /state\.at: it is no plain object but Date/],
@@ -231,6 +231,6 @@ test('[SM-15] a definition that cannot work is rejected at once', () => {
   const definition = defineStateMachine(good);
   assert.throws(
     () => definition.use({ registry: {} } as never),
-    /`use` takes a node with this state machine/,
+    /`use` needs a node with this definition/,
   );
 });

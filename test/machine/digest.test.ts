@@ -156,7 +156,7 @@ test('[SM-210] a replica whose digest differs rejects queries, until that is acc
   rig.do(commandOf({ note: 'a' }));
   const machines = [{ machine: 'm', indexes: [rig.index], digests: [2] }];
   resultOf(rig.do({ type: 'checkMachines', machines }), 'done');
-  assert.throws(() => notesOf(rig), /did something else at log index/);
+  assert.throws(() => notesOf(rig), /diverged from the leader at log index/);
   assert.deepEqual(notesOf(rig, 'n'), []);
   rejected(rig.do({ type: 'acceptMachine', machine: 'other' }), 'no-such-machine');
   resultOf(rig.do({ type: 'acceptMachine', machine: 'm' }), 'done');

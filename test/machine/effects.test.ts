@@ -286,14 +286,14 @@ test('[SM-10] a node has one handler, and only for its own state machine', async
   await sleep(1);
   await assert.rejects(
     calls.effects(() => undefined),
-    /already has a handler/,
+    /already has an effect handler/,
   );
   stop.abort();
   await handling;
   const other = defineStateMachine({ state: () => ({}), apply: () => undefined });
   await assert.rejects(
     other.use(node).effects(() => undefined),
-    /another state machine/,
+    /a different state machine/,
   );
 });
 
@@ -302,10 +302,10 @@ const handler = (): void => undefined;
 test('[SM-15] arguments of `effects` that break a rule are rejected', async () => {
   const { calls } = start();
   const rejected: readonly (readonly [unknown, unknown, RegExp])[] = [
-    [undefined, {}, /the handler is a function/],
-    [handler, { onError: 1 }, /onError is a function/],
+    [undefined, {}, /the handler must be a function/],
+    [handler, { onError: 1 }, /onError must be a function/],
     [handler, { signal: new AbortController() }, /signal takes an AbortSignal/],
-    [handler, { concurrency: 0 }, /concurrency 0: it is a whole number from 1/],
+    [handler, { concurrency: 0 }, /concurrency 0: it must be a whole number from 1/],
     [handler, { concurency: 2 }, /did you mean 'concurrency'/],
   ];
   for (const [given, options, message] of rejected) {

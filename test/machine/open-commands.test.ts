@@ -59,7 +59,7 @@ test('[SM-60] a value that a transaction changes and puts back counts as before'
 });
 
 for (const isRejected of [false, true]) {
-  const end = isRejected ? 'is refused' : 'is kept';
+  const end = isRejected ? 'is rejected' : 'is kept';
   test(`[SM-6] [SM-80] no command takes part in a transaction under way that ${end}`, () => {
     let leaked = { map: new StateMap<string, number>(), count: 0 };
     const hosted = new DefinedHostedMachine({

@@ -120,11 +120,11 @@ test('[SM-114] a machine, then its next version, come once all members have had 
       await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs * Number(name !== names[2]));
     }
     await upgrade.cluster.world.run(SETTINGS.levelDelayMs / 2);
-    assert.match(JSON.stringify(upgrade.statusOf('orders')), /rises by itself once all/);
+    assert.match(JSON.stringify(upgrade.statusOf('orders')), /raised automatically once all/);
     await upgrade.active('orders', version);
     await upgrade.cluster.world.run(100);
     const reported = upgrade.cluster.world.lines.filter((line) =>
-      line.includes(`version ${version} of machine orders is in force`),
+      line.includes(`version ${version} of machine orders is active`),
     );
     assert.equal(reported.length, IDS.length, 'each node logs it');
     assert.equal(await upgrade.versionOf('orders'), version);
@@ -146,7 +146,7 @@ test('[SM-114] a learner without the machine holds it up, and so does `holdLevel
   rejected(await upgrade.call('orders'), 'no-such-machine');
   await upgrade.restart('d', { orders: 1 }, { holdLevel: true });
   await world.run(3 * SETTINGS.levelDelayMs);
-  assert.match(JSON.stringify(upgrade.statusOf('orders')), /d holds the level until it is raised/);
+  assert.match(JSON.stringify(upgrade.statusOf('orders')), /d runs with holdLevel/);
   rejected(await upgrade.call('orders'), 'no-such-machine');
   void (await upgrade.cluster.leader()).node.changeMembership({ type: 'raiseLevel' });
   await upgrade.active('orders', 1);
@@ -169,7 +169,7 @@ test('[SM-111] a node without an active machine stops, and returns with the prog
       /^this cluster uses machine orders, version 1; this program does not have it\. Start the/,
     );
     cluster.instances.delete('c');
-    assert.equal(await upgrade.versionOf('orders'), 1, 'the cluster goes on');
+    assert.equal(await upgrade.versionOf('orders'), 1, 'the cluster continues');
   }
   upgrade.start('c', { orders: 1 });
   await cluster.world.until('c is ready', () => cluster.status('c').ready === true);

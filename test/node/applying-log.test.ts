@@ -93,7 +93,10 @@ test('[NODE-137] leadership is handed to a chosen node once it has applied its l
   };
   void handOver(500);
   await world.until('it is refused', () => outcomes.length === 1);
-  assert.match(outcomes[0]!, new RegExp(`^${late.id} still applies its log: hand over once`));
+  assert.match(
+    outcomes[0]!,
+    new RegExp(`^${late.id} is still applying its log: transfer leadership once`),
+  );
   assert.equal(cluster.currentLeader(), leader);
   await cluster.write(leader, 'meanwhile');
   void handOver(30_000);
@@ -115,7 +118,7 @@ async function rejection(cluster: Cluster, { node }: Instance, to: NodeId): Prom
 test('[NODE-137] a node that no longer leads does not blame the chosen node', async () => {
   const { cluster, leader, late } = await sceneOf(3);
   cluster.world.after(100, () => cluster.isolate(leader.id));
-  assert.doesNotMatch(await rejection(cluster, leader, late.id), /still applies its log/);
+  assert.doesNotMatch(await rejection(cluster, leader, late.id), /is still applying its log/);
 });
 
 test('[NODE-137] a chosen node that is down is not said to apply its log', async () => {
@@ -126,6 +129,6 @@ test('[NODE-137] a chosen node that is down is not said to apply its log', async
   await cluster.world.run(2_000);
   assert.match(
     await rejection(cluster, leader, id),
-    new RegExp(`^${id} does not answer this leader`),
+    new RegExp(`^${id} does not respond to this leader`),
   );
 });

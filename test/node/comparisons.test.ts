@@ -106,7 +106,7 @@ test('[OWN-20] a member that is away does not keep others from naming what diffe
   const { members, differences, note } = await compare(cluster, leader);
   assert.deepEqual(
     members.find(({ id }) => id === away.id),
-    { id: away.id, problem: 'no answer in time' },
+    { id: away.id, problem: 'no response in time' },
   );
   assert.equal(differences?.length, 1);
   assert.match(differences[0]!.text, /^counts, key "x": . and . agree, b differs$/);
@@ -164,7 +164,7 @@ test('[OWN-22] no question about entries is asked while a member runs release 0.
   const { diverged, differences, note } = await compare(cluster, leader);
   assert.equal(diverged, true);
   assert.deepEqual(differences, []);
-  const why = 'which cannot tell the entries that differ: upgrade it first';
+  const why = 'which cannot list the entries that differ: upgrade it first';
   assert.equal(note, `${name} runs release 0.2.0, ${why}`);
   assert.equal(leader.node.appliedIndex, before + 1);
 });

@@ -67,7 +67,7 @@ test('[NODE-403] a disk that is slow, but quick enough to lead, is reported', as
   for (const disk of disks) disk.latencyMs = 0;
   await write();
   assert.equal(leader.node.status().slowDisk, undefined);
-  assert.equal(lines.filter((line) => line.includes('the disk is quick again')).length, 2);
+  assert.equal(lines.filter((line) => line.includes('the disk is fast again')).length, 2);
 });
 
 test('[NODE-403] an old measurement of a slow disk is not reported', async () => {

@@ -98,7 +98,7 @@ test('[LEVEL-6] a member that does not respond is away, even if it is connected'
   const { level, waitsFor } = cluster.currentLeader()!.node.status().level!;
   assert.deepEqual(
     [level, waitsFor],
-    [1, `${silent} does not answer, and may run an older release`],
+    [1, `${silent} does not respond, and may run an older release`],
   );
   cluster.heal();
   await cluster.world.until('the level rises', () =>
@@ -119,7 +119,7 @@ test('[LEVEL-7] with holdLevel the level waits for an operator', async () => {
   for (const name of ['b', 'c']) await restart(cluster, name);
   await cluster.world.run(5_000);
   assert.equal(levelOf(cluster, 'b').level, 1);
-  assert.match(levelOf(cluster, 'b').waitsFor ?? '', /a holds the level/);
+  assert.match(levelOf(cluster, 'b').waitsFor ?? '', /a runs with holdLevel/);
   let isRaised = false;
   const raising = (async () => {
     await cluster.at('b').node.changeMembership({ type: 'raiseLevel' });

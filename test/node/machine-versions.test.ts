@@ -30,7 +30,7 @@ test('[OWN-9] a new cluster begins with the version that all initial members kno
   assert.deepEqual(cluster.status('a').machine, {
     version: 2,
     newest: 3,
-    waitsFor: 'b knows version 2 of the state machine',
+    waitsFor: 'b supports only version 2 of the state machine',
   });
 });
 
@@ -41,7 +41,7 @@ test('[OWN-9] replicas go over to a newer version at one command, once all know 
   for (const name of ['a', 'b']) await restart(cluster, name, NEWER);
   await cluster.world.run(5_000);
   await write(cluster, 'mixed');
-  assert.match(cluster.status('a').machine?.waitsFor ?? '', /^c knows version 1/);
+  assert.match(cluster.status('a').machine?.waitsFor ?? '', /^c supports only version 1/);
   await restart(cluster, 'c', NEWER);
   await cluster.world.until('it is in force', () =>
     IDS.every((name) => cluster.status(name).machine?.waitsFor === undefined),
@@ -68,7 +68,7 @@ test('[OWN-10] a node with older code than the active version stops, unchanged',
   assert.equal(older.startError.code, 'wrong-version');
   assert.match(
     older.startError.message,
-    /has version 2 .* knows version 1: start it with the newer/,
+    /runs state machine version 2, .* supports only version 1: start it with the newer/,
   );
   await restart(cluster, 'c', NEWER);
   await write(cluster, 'y');
@@ -84,6 +84,6 @@ test('[OWN-10] a member without data and with older code is rejected with the re
   await cluster.world.run(3_000);
   assert.match(
     cluster.world.lines.join('\n'),
-    /c knows version 1 of the state machine, but version 2 is in force: start it with the newer/,
+    /c supports only version 1 of the state machine, but version 2 is active: start it with/,
   );
 });

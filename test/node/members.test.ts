@@ -290,7 +290,7 @@ test('[NODE-36] a change that would leave no quorum of reachable voters is rejec
   await cluster.world.run(1_000);
   const demote = { type: 'demote', id: alive!.id } as const;
   const outcome = await change(cluster, leader, demote);
-  assert.match(outcome, /^membership-refused not-applied: only 1 of the 2 voters/);
+  assert.match(outcome, /^membership-refused not-applied: only 1 of the 2 remaining voters/);
   assert.equal(await change(cluster, leader, { type: 'remove', id: dead!.id }), 'done');
   assert.match(await cluster.write(leader, 'x'), /^x#1@/);
 });

@@ -25,22 +25,25 @@ test('[NODE-94] the leader goes on warning of a member that is missing', async (
   const missing = cluster.follower().id;
   await cluster.crash(missing);
   await cluster.world.run(5_000);
-  assert.deepEqual(said(/has not answered/), [], 'a restart takes that long');
+  assert.deepEqual(said(/has not responded/), [], 'a restart takes that long');
   await cluster.world.run(10_000);
-  const [warning, ...others] = said(/has not answered/);
+  const [warning, ...others] = said(/has not responded/);
   assert.deepEqual(others, []);
-  const expected = `warn ${missing} at ${missing}:1 has not answered for 1\\d s: 2 of 3 voters are`;
-  assert.match(warning!, new RegExp(`^${expected} present, and if one more fails, nothing can`));
-  assert.match(leader.node.status().missing!, new RegExp(`^${missing} at .* not answered for`));
+  const expected = `warn ${missing} at ${missing}:1 has not responded for 1\\d s: 2 of 3 voters`;
+  assert.match(
+    warning!,
+    new RegExp(`^${expected} are reachable, and if one more fails, the cluster`),
+  );
+  assert.match(leader.node.status().missing!, new RegExp(`^${missing} at .* not responded for`));
   await cluster.world.run(601_000);
-  assert.equal(said(/has not answered/).length, 2);
+  assert.equal(said(/has not responded/).length, 2);
   assert.match(await cluster.write(leader, 'x'), /^x#1/);
   const back = cluster.start(missing);
   const { node } = cluster.currentLeader()!;
   while (!back.node.status().ready) await cluster.world.run(10);
   assert.equal(node.status().missing, undefined, 'a node that is ready is not missing');
   await cluster.world.run(2_000);
-  assert.deepEqual(said(/answers again/), [`info ${missing} answers again`]);
+  assert.deepEqual(said(/is responding again/), [`info ${missing} is responding again`]);
   assert.equal(cluster.currentLeader()!.node.status().missing, undefined);
 });
 
@@ -48,11 +51,11 @@ test('[NODE-95] a node that stops says if it leaves no majority', async () => {
   const { cluster, said } = watched();
   await cluster.startAll();
   await cluster.stop('a');
-  assert.deepEqual(said(/behind/), []);
+  assert.deepEqual(said(/voters remain/), []);
   await cluster.world.run(1_000);
   await cluster.stop('b');
-  assert.deepEqual(said(/behind/), [
-    'warn b leaves 1 of 3 voters behind: nothing can be written until 2 run again',
+  assert.deepEqual(said(/voters remain/), [
+    'warn without b, 1 of 3 voters remain: no writes are possible until 2 are running',
   ]);
 });
 
@@ -65,7 +68,7 @@ test('[NODE-91] a node that no peer reaches says at which address', async () => 
   }
   await cluster.world.run(20_000);
   const expected = new RegExp(
-    `no member reaches ${lonely} at ${lonely}:1, though .*: correct its address`,
+    `no member can connect to ${lonely} at ${lonely}:1, although .*: correct its address`,
   );
   assert.equal(said(expected).length, 1);
   assert.match(cluster.at(lonely).node.status().missing ?? '', expected);
@@ -83,11 +86,11 @@ test('[NODE-91] waiting long for an initial member makes no node unreachable', a
   cluster.start('a');
   cluster.start('b');
   await cluster.world.run(60_000);
-  assert.deepEqual(said(/met .*, waiting/).toSorted(), [
-    'info met a, waiting for c',
-    'info met b, waiting for c',
+  assert.deepEqual(said(/connected to .*, waiting/).toSorted(), [
+    'info connected to a, waiting for c',
+    'info connected to b, waiting for c',
   ]);
   cluster.start('c');
   await cluster.leader();
-  assert.deepEqual(said(/no member reaches/), []);
+  assert.deepEqual(said(/no member can connect to/), []);
 });

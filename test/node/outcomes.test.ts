@@ -74,7 +74,7 @@ test('[NODE-8] without a quorum the error says how many voters can be reached', 
   for (const { result } of [read, write]) {
     assert.ok(result?.type === 'error');
     assert.equal(result.error.code, 'no-quorum');
-    assert.match(result.error.message, /a reaches 1 of 3 voters .* it takes 2/);
+    assert.match(result.error.message, /a reaches 1 of 3 voters .* a quorum needs 2/);
   }
 });
 

@@ -157,7 +157,9 @@ test('[NODE-74] two nodes are not re-installed at once, even after a crash', asy
   const standDown = (which: Instance): Promise<string> =>
     change(cluster, which, { type: 'standDown', id: which.id });
   assert.equal(await standDown(one!), 'done');
-  const rejection = new RegExp(`^membership-refused not-applied: .*${one!.id} is being installed`);
+  const rejection = new RegExp(
+    `^membership-refused not-applied: .*${one!.id} is being reinstalled`,
+  );
   assert.match(await standDown(two!), rejection);
   // The leader that demoted it crashes, and returns as a follower of another leader.
   await cluster.crash(first.id);
@@ -186,11 +188,11 @@ test('[NODE-72] a voter stands down while the others are connected; a leader nev
     assert.match(outcome, why);
   };
   const [one, two, dead] = cluster.running().filter((other) => other !== leader);
-  await rejected(leader, leader, /it leads/);
+  await rejected(leader, leader, /it is the leader/);
   const keep = await change(cluster, leader, ofStore(one!));
-  assert.match(keep, /^membership-refused not-applied: .* votes/);
+  assert.match(keep, /^membership-refused not-applied: .* is a voter/);
   await giveUp(cluster, one!);
-  await rejected(two!, two!, new RegExp(`${one!.id} is being installed`));
+  await rejected(two!, two!, new RegExp(`${one!.id} is being reinstalled`));
   await cluster.wipe(one!.id);
   cluster.start(one!.id, NOBODY);
   await cluster.world.until('it votes', () => votersAt(cluster, leader.id) === 'a,b,c,d,e');

@@ -44,12 +44,12 @@ test('[NODE-133] a node votes while it restores its state, and says how far it i
   const [late, third] = ['a', 'b', 'c'].filter((name) => name !== leader.id);
   const { node, go } = await restartSlowly(cluster, late!);
   await cluster.world.until('it is in contact', () => cluster.status(late!).leader === leader.id);
-  assert.match(node.node.status().unhealthy!, /^restores its state from a snapshot: 0%/);
+  assert.match(node.node.status().unhealthy!, /^is restoring its state from a snapshot: 0%/);
   const rejected = cluster.propose(node, 'too early');
   await cluster.settled(rejected);
   assert.ok(rejected.result?.type === 'error');
   assert.equal(rejected.result.error.code, 'no-leader');
-  assert.match(rejected.result.error.message, /restores its state from a snapshot: 0%/);
+  assert.match(rejected.result.error.message, /is restoring its state from a snapshot: 0%/);
 
   await cluster.crash(leader.id);
   const next = await cluster.leader();
@@ -90,7 +90,7 @@ test('[NODE-133] a node says how much of the log in its store it has applied', a
     return role === 'leader' && appliedIndex === lastIndex;
   });
   const [first, ...others] = [...reported];
-  assert.match(first!, /^applies the log in its store: \d%$/);
+  assert.match(first!, /^is replaying its log: \d%$/);
   assert.equal(others.at(-1), undefined);
 });
 
@@ -102,6 +102,6 @@ test('[NODE-133] the time left follows from what is done', () => {
   assert.equal(progressText('reads', { done: 1, all: 40, tookMs: 1_500 }), 'reads: 2%');
   assert.equal(progressText('reads', { done: 0, all: 0, tookMs: 1_500 }), 'reads: 0%');
   const restored = { done: 1, all: 2, tookMs: 0 };
-  assert.equal(restoreText(restored, 100), 'restores its state from a snapshot: 50%');
-  assert.match(restoreText(restored, 50_000), /: 50%, then applies 50000 log entries$/);
+  assert.equal(restoreText(restored, 100), 'is restoring its state from a snapshot: 50%');
+  assert.match(restoreText(restored, 50_000), /: 50%, and will then apply 50000 log entries$/);
 });

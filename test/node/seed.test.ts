@@ -111,8 +111,8 @@ test('[BACKUP-7] members with different seeds do not bootstrap, and name both', 
   await plant(cluster, ['c'], { digest: OTHER_DIGEST });
   for (const name of NAMES) cluster.start(name);
   const [a = '', , c = ''] = await rejections(cluster, NAMES);
-  assert.match(a, /a begins with the restored backup (ab){8}, c with the restored backup (cd){8}/);
-  assert.match(c, /c begins with the restored backup (cd){8}/);
+  assert.match(a, /a starts from the restored backup (ab){8}, c from the restored backup (cd){8}/);
+  assert.match(c, /c starts from the restored backup (cd){8}/);
 });
 
 test('[BACKUP-7] no cluster is bootstrapped while one member has no seed', async () => {
@@ -120,8 +120,8 @@ test('[BACKUP-7] no cluster is bootstrapped while one member has no seed', async
   await plant(cluster, ['a', 'b']);
   for (const name of NAMES) cluster.start(name);
   const [a = '', , c = ''] = await rejections(cluster, NAMES);
-  assert.match(a, /a begins with the restored backup (ab){8}, c with no backup/);
-  assert.match(c, /c begins with no backup, [ab] with the restored backup (ab){8}/);
+  assert.match(a, /a starts from the restored backup (ab){8}, c from no backup/);
+  assert.match(c, /c starts from no backup, [ab] from the restored backup (ab){8}/);
 });
 
 test('[BACKUP-7] a seeded node neither joins another cluster nor lets its nodes in', async () => {
@@ -161,7 +161,7 @@ test('[BACKUP-8] a store whose seeding was interrupted has to be seeded again', 
   await cluster.world.until('c is refused', () => cluster.at('c').startError !== undefined);
   const { startError } = cluster.at('c');
   assert.ok(startError instanceof HoldfastError && startError.code === 'corrupt-data');
-  assert.match(startError.message, /was cut off: do it again/);
+  assert.match(startError.message, /was interrupted: do it again/);
   await cluster.crash('c');
   await plant(cluster, ['c']);
   cluster.start('c');
@@ -173,10 +173,10 @@ test('[BACKUP-8] a store with data cannot be seeded', async () => {
   const cluster = new Cluster(NAMES);
   await cluster.startAll();
   for (const name of NAMES) await cluster.crash(name);
-  await assert.rejects(() => plant(cluster, ['a']), /for a store without data/);
+  await assert.rejects(() => plant(cluster, ['a']), /needs an empty store/);
   const seeded = new Cluster(NAMES);
   await plant(seeded, ['a']);
-  await assert.rejects(() => plant(seeded, ['a']), /for a store without data/);
+  await assert.rejects(() => plant(seeded, ['a']), /needs an empty store/);
 });
 
 /** Bootstraps a cluster in which `c` was met, but crashed before it had written its record. */

@@ -20,5 +20,5 @@ test('[SRV-60] every replica frees memory by itself while little is left', () =>
   );
   for (let ticks = 0; ticks < 5; ticks++) capacity.tick();
   assert.equal(memory.heapBytes, 70, 'and no longer than that');
-  assert.match(lines.join(), /delete keys.*there is room again/);
+  assert.match(lines.join(), /delete keys.*below its memory limit again/);
 });

@@ -73,7 +73,7 @@ test('[NODE-49] of two processes on one store the original continues', async () 
   const copy = cluster.start('copy', cluster.peers, { id: 'c', address: 'copy:1' });
   await cluster.world.until('the copy ends', () => copy.fatal !== undefined);
   assert.equal(copy.fatal!.code, 'data-in-use');
-  assert.match(copy.fatal!.message, /runs twice/);
+  assert.match(copy.fatal!.message, /has taken over/);
   await cluster.crash('copy');
   const leader = await cluster.leader();
   for (let i = 0; i < 10; i++) await cluster.write(leader, `w${i}`);

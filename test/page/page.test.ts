@@ -101,7 +101,7 @@ test('[REPLICA-54] the headline names another cluster, a spare, and a lack of vo
     });
     return `${headline.severity}: ${headline.title}`;
   };
-  assert.equal(title({}), 'good: The node works');
+  assert.equal(title({}), 'good: The node is healthy');
   assert.equal(title({ wantedVoters: 3 }), 'warn: Only 1 of 3 voters');
   assert.equal(title({ otherCluster: 'x' }), 'bad: Two clusters');
   assert.equal(title({ waitsFor: 'x' }), 'warn: a is not ready');
@@ -110,14 +110,14 @@ test('[REPLICA-54] the headline names another cluster, a spare, and a lack of vo
 
 test('[PAGE-2] each session in a queue says why it waits', () => {
   const waiting = [{ ...holder, permits: 2 }];
-  assert.equal(waitText(lock, 0), 'next, once session 81 has ended or lets it go');
+  assert.equal(waitText(lock, 0), 'next, once session 81 ends or releases it');
   assert.equal(waitText(lock, 3), 'behind 3 others');
   const shared: LockView = { ...lock, mode: 'shared', holders: [holder, holder] };
-  assert.equal(waitText(shared, 0), 'next; wants it alone, 2 sessions have it');
+  assert.equal(waitText(shared, 0), 'next; waiting for exclusive access, held by 2 sessions');
   assert.equal(holderText(shared, MINUTE * 3), 'Shared by 2 sessions, the longest for 3 min');
   const permits: LockView = { ...lock, mode: 'semaphore', limit: 4, permits: 3, waiting };
   assert.equal(waitText(permits, 0), 'next; needs 2 permits, 1 free');
-  assert.match(holderText(permits, 0), /^3 of 4 permits taken by 1 session/);
+  assert.match(holderText(permits, 0), /^3 of 4 permits held by 1 session/);
 });
 
 const at = (hours: number, minutes: number, seconds: number, day = 20): number =>
@@ -210,26 +210,26 @@ test('the headline says whether the cluster works, and what its next failure mea
   const three = view('a', node('a'), node('b'), node('c'));
   assert.deepEqual(headlineOf(three), {
     severity: 'good',
-    title: 'All 3 nodes work',
-    sentence: 'a leads in term 7.',
+    title: 'All 3 nodes are healthy',
+    sentence: 'a is the leader in term 7.',
   });
   const less = headlineOf(view('a', node('a'), node('b'), node('c', lost)));
-  assert.equal(less.title, 'c does not answer');
-  assert.match(less.sentence, /If one more node fails, nothing can be written/);
+  assert.equal(less.title, 'c does not respond');
+  assert.match(less.sentence, /If one more node fails, no writes are possible/);
   const none = headlineOf(view(undefined, node('a'), node('b', lost), node('c', lost)));
-  assert.match(none.sentence, /Of 3 nodes 1 can be reached; it takes 2/);
+  assert.match(none.sentence, /1 of 3 voters can be reached; a quorum needs 2/);
   const slow = headlineOf(view('a', node('a'), node('b', { unhealthy: 'slow disk' }), node('c')));
   assert.deepEqual([slow.severity, slow.title], ['warn', 'b needs attention']);
   const two = [node('a', { unhealthy: 'slow disk' }), node('b', { unhealthy: 'slow disk' })];
   assert.equal(headlineOf(view('a', ...two, node('c'))).title, 'a, b need attention');
   const full = node('a', { stateBytes: 95, stateLimitBytes: 100 });
-  assert.equal(problemOf(full, [full]), 'has 95 % of the memory for its state in use');
+  assert.equal(problemOf(full, [full]), 'uses 95 % of its memory limit for the state');
   assert.equal(headlineOf(view('a', full)).title, 'a needs attention');
   const removed = headlineOf({ ...view(undefined, node('a')), node: 'a', removed: true });
   assert.deepEqual([removed.severity, removed.title], ['warn', 'a was removed from the cluster']);
   const most = { name: 'worker.js', host: 'web-3', sessions: 90 };
   const leak = { ...view('a', node('a')), sessionUse: { open: 95, limit: 100, most } };
-  assert.match(headlineOf(leak).sentence, /^95 of 100 .* 90 of them by worker\.js on web-3\. Once/);
+  assert.match(headlineOf(leak).sentence, /^95 of 100 .* 90 of them by worker\.js on web-3\. At/);
   const used = headlineOf({ ...leak, sessionUse: { open: 100, limit: 100 } });
   assert.deepEqual([used.severity, used.title], ['bad', 'All sessions are in use']);
   const ends = node('a', { certificate: 'certificate ends in 3 days' });

@@ -44,8 +44,8 @@ interface Flood {
   readonly logs?: RegExp;
 }
 
-const HEAP = /take over \d+ bytes of heap/;
-const BACKLOG = /wait for all clients \(maxBacklogBytes\)/;
+const HEAP = /use more than \d+ bytes of heap/;
+const BACKLOG = /are queued for all clients \(maxBacklogBytes\)/;
 
 function nativeWatches(count: number, keyBytes: number): Buffer {
   const watch = (id: number): Uint8Array => {
@@ -242,7 +242,7 @@ const FLOODS: readonly Flood[] = [
     name: 'idle connections of the page',
     connections: 2200,
     sends: () => httpRequest('GET /livez'),
-    logs: /connections are neither clients nor peers/,
+    logs: /connections are still in their handshake/,
   },
 ];
 

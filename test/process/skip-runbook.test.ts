@@ -60,7 +60,7 @@ test('[SKIP-10] the last debug line names an entry that ends the process', async
   });
   const firstEnd = (): RunningCli['result'] => Promise.race(cluster.nodes.map((n) => n.result));
   await cluster.restart();
-  await cluster.printed(/ [abc] leads in term/);
+  await cluster.printed(/ [abc] is the leader in term/);
   await using client = await connect({ endpoints: Object.values(peers) });
   const words = client.machine(
     defineStateMachine({
@@ -82,7 +82,7 @@ test('[SKIP-10] the last debug line names an entry that ends the process', async
   await cluster.printed(/no longer needs skipEntries/);
   more = {};
   await cluster.restart();
-  await cluster.printed(/ [abc] leads in term/);
+  await cluster.printed(/ [abc] is the leader in term/);
   const statuses = (await results).map(({ status }) => status);
   assert.deepEqual(statuses, ['fulfilled', 'rejected', 'fulfilled']);
   assert.deepEqual(await words.query(undefined, { timeout: '30s' }), ['first', 'before', 'after']);

@@ -278,7 +278,7 @@ test("[REG-23] the result of a put leaves out the command's fields, except for a
   const command = { type: 'put', key: 'k', value, ...options } as const;
   const first = rig.applyBytes(encodeCommand(header, command));
   assert.ok(first.length < 40, `${first.length} bytes`);
-  assert.throws(() => decodeResult(first), /the result of a put nobody sent/);
+  assert.throws(() => decodeResult(first), /unexpected result of a put/);
   const result = decodeResult(first, { command, node: 'a' });
   // The same sequence number with another command returns the result of the first one.
   const again = rig.applyBytes(encodeCommand(header, { ...command, key: 'other', value: NONE }));

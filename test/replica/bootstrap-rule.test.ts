@@ -22,7 +22,7 @@ function obstacle(more: Partial<BootstrapView>, ...neighbors: Neighbor[]): strin
 test('[REPLICA-1] the lowest address bootstraps, if `create` allows it', () => {
   assert.equal(obstacle({}), 'none');
   assert.equal(obstacle({}, neighbor('c:1')), 'none');
-  assert.match(obstacle({}, neighbor('c:1'), neighbor('a:1')), /^a:1 is to bootstrap/);
+  assert.match(obstacle({}, neighbor('c:1'), neighbor('a:1')), /^a:1 is expected to bootstrap/);
   assert.match(obstacle({ mayCreate: false }), /`create` does not allow/);
 });
 
@@ -59,6 +59,6 @@ test('[REPLICA-76] on one machine a free port has responded, if enough replicas 
   const free = { ...neighbor('c:1'), result };
   assert.match(obstacle({}, free), /may exist at c:1/);
   assert.equal(obstacle({ expected: 1 }, free), 'none');
-  assert.equal(obstacle({ expected: 2 }, free), '1 of the 2 expected replicas run');
+  assert.equal(obstacle({ expected: 2 }, free), '1 of the 2 expected replicas are running');
   assert.equal(obstacle({ expected: 2 }, free, neighbor('d:1')), 'none');
 });

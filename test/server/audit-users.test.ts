@@ -59,7 +59,7 @@ test('[WHO-16] log and audit file name the user that a client has logged in as',
   node.turn();
   await delivered();
   assert.deepEqual(log, [
-    'info: the program of this node, user ops asked to hand leadership to b: done',
+    'info: the program of this node, user ops asked to transfer leadership to b: done',
   ]);
   const [write, transfer] = lines() as readonly Record<string, unknown>[];
   assert.deepEqual([write?.['user'], write?.['request']], ['ops', 'put']);
@@ -98,18 +98,19 @@ test('[WHO-17] changes of rights are in the log with the names of roles and user
   await change({ type: 'setGuest', at: ANY, roles: [1], secret: NOTHING });
   await change({ type: 'dropRole', at: ANY, id: teamRole });
   const actions = [
-    "add role 'team', which may read and write keys that begin with 'a/', use the right backup",
+    "add role 'team', which may read and write keys that begin with 'a/', " +
+      'use the permission backup',
     "let role 'team' do nothing",
     "let role 'team' only read and write keys that begin with 'a/'",
     "add user 'ann' with role 'team'",
     "give user 'ann' no role",
     "give user 'ann' only role 'team'",
     "let user 'ann' log in by certificate 'web-1'",
-    `end login ${annsLogin} of user 'ann' by certificate`,
+    `revoke credential ${annsLogin} of user 'ann' by certificate`,
     "remove user 'ann'",
-    "close access, and leave clients without a login role 'team'",
-    'close access',
-    'open access',
+    "enable authentication, and give anonymous clients role 'team'",
+    'enable authentication',
+    'disable authentication',
     "remove role 'team'",
   ];
   const by = 'info: the program of this node asked to';

@@ -145,11 +145,11 @@ test('[SRV-34] a client that takes no responses is disconnected, and others go o
   await using service = await serviceWithBig(limits);
   using other = await NetworkClient.connect(service);
   using stuck = await stuckClient(service);
-  await until(() => service.service.clients === 1, 'the client is gone');
+  await until(() => service.service.clients === 1, 'the client has disconnected');
   assert.ok(
     rejectedFor(
       service,
-      /^warn: .* does not read its answers: \d+ bytes .* 200 ms \(clientStallMs\)/,
+      /^warn: .* does not read its responses: \d+ bytes .* 200 ms \(clientStallMs\)/,
     ),
   );
   other.send({ type: 'status', id: 1 });
@@ -163,7 +163,7 @@ test('[SRV-34] so is one that sends part of a request and then nothing', async (
   const query = new Uint8Array(BIG_BYTES);
   const frame = encodeFrame(REQUEST_FRAME, encodeRequest(get(1, query)));
   client.socket.write(frame.subarray(0, BIG_BYTES / 2));
-  await until(() => client.closed, 'the client is gone');
+  await until(() => client.closed, 'the client has disconnected');
   assert.ok(rejectedFor(service, /sent only part of a request/));
 });
 
@@ -182,7 +182,7 @@ test('[SRV-48] when too much waits for all, who took nothing for longest goes fi
   assert.ok(gone[0], 'the first is gone');
   assert.ok(!gone.at(-1), 'the last is not');
   assert.equal(gone.lastIndexOf(true), gone.indexOf(false) - 1, 'in their order');
-  assert.ok(rejectedFor(service, /wait for all clients \(maxBacklogBytes\)/));
+  assert.ok(rejectedFor(service, /are queued for all clients \(maxBacklogBytes\)/));
   for (const client of clients) client.socket.destroy();
 });
 

@@ -218,19 +218,23 @@ test('[SRV-46] waiting for the initial members can be aborted', async () => {
 
 const GOOD = { id: 'a', listen: '127.0.0.1:7400', peers: {} };
 const BAD_OPTIONS: readonly (readonly [what: string, options: object, rule: RegExp])[] = [
-  ['an empty id', { id: '' }, /^id: a node id is made of/],
-  ['an address without a port', { listen: 'localhost' }, /^listen: an address is host:port/],
+  ['an empty id', { id: '' }, /^id: a node id must consist of/],
+  ['an address without a port', { listen: 'localhost' }, /^listen: an address must be host:port/],
   ['a peer list without this node', { peers: { b: 'h:1' } }, /a is not in b/],
   ['two peers in one place', { peers: { a: 'h:1', b: 'h:1' } }, /h:1 to both a and b/],
   ['peers and advertise at odds', { peers: { a: 'h:1' }, advertise: 'g:1' }, /advertise is g:1/],
-  ['an address for all interfaces', { listen: '0.0.0.0:7400' }, /nobody can reach 0.0.0.0:7400/],
+  [
+    'an address for all interfaces',
+    { listen: '0.0.0.0:7400' },
+    /peers cannot connect to 0.0.0.0:7400/,
+  ],
   ['an unknown setting', { settings: { tick: 5 } }, /settings: .*tick/],
   ['a setting of 0', { settings: { tickMs: 0 } }, /settings.tickMs: tickMs is a number above 0/],
   ['rare heartbeats', { settings: { heartbeatMs: 300 } }, /at least twice heartbeatMs \(300\)/],
-  ['values larger than commands', { limits: { maxValueBytes: 1e9 } }, /does not hold a value/],
+  ['values larger than commands', { limits: { maxValueBytes: 1e9 } }, /is too small for a value/],
   ['a limit of 0', { limits: { maxKeyBytes: 0 } }, /limits.maxKeyBytes must be/],
-  ['an empty cluster name', { clusterName: '' }, /a cluster name is not empty/],
-  ['no store', { store: 'sqlite' }, /a store is a LogStore/],
+  ['an empty cluster name', { clusterName: '' }, /a cluster name must not be empty/],
+  ['no store', { store: 'sqlite' }, /a store must be a LogStore/],
   ['TLS without a certificate', { tls: { key: 'k' } }, /tls.cert/],
 ];
 

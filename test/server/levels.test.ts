@@ -176,10 +176,7 @@ test('[LEVEL-6] a command of a level that was not reached does not get into the 
   await delivered();
   const rejected = client.single(1);
   assert.ok(rejected?.type === 'error');
-  assert.match(
-    rejected.message,
-    /needs level 2, and the cluster is at level 1; `holdfast level` shows/,
-  );
+  assert.match(rejected.message, /needs cluster level 2, but it is at 1; `holdfast level` shows/);
   // The cluster has reached the level, but this node learns that only after the request.
   client.send({ type: 'propose', id: 2, timeoutMs: 0, command });
   raise(service);

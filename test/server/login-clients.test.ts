@@ -123,7 +123,7 @@ test('[API-528] who cannot log in learns why at once, and what to do', async () 
   const cases: readonly (readonly [Partial<ConnectOptions>, RegExp])[] = [
     [{ user: 'ops', password: 'wrong' }, /no user 'ops' with this password.*holdfast user/],
     [{ user: 'nobody', password: 'first' }, /no user 'nobody' with this password/],
-    [{ token }, /token \d+ is unknown, or has ended: make a new one/],
+    [{ token }, /token \d+ is unknown, expired or revoked: create a new one/],
   ];
   for (const [options, why] of cases) {
     const error = await failure(client(options));

@@ -87,7 +87,10 @@ test('[SRV-62] requests that wait are handled though their client has gone', asy
   client.send(...Array.from({ length: 3000 }, (_, i): Request => get(i + 1)));
   client.socket.end();
   await asked(service, 3000);
-  assert.ok(!service.log.some((line) => line.includes('inside a frame')), service.log.join('\n'));
+  assert.ok(
+    !service.log.some((line) => line.includes('in the middle of a frame')),
+    service.log.join('\n'),
+  );
 });
 
 test('[SRV-62] a client that sends few requests at a time is not counted', async (t) => {
@@ -185,7 +188,7 @@ test('[SRV-63] a node that applies its log sends network clients to other nodes'
     `${rejected.code} ${rejected.outcome} ${rejected.leader}`,
     'timeout not-applied b:7400',
   );
-  assert.match(rejected.message, /still applies its log; use another node/);
+  assert.match(rejected.message, /is still applying its log; use another node/);
   assert.ok(responded?.type === 'ok', 'the state that this node has is enough for a local read');
 });
 

@@ -170,15 +170,15 @@ test('[SRV-4] a patience is whole milliseconds, cut to one day', () => {
 test('[SRV-5] what people type is rejected with the rule it breaks', () => {
   assert.equal(messageOf(add('d', '10.0.0.4:7400')), undefined);
   assert.equal(messageOf(add('d', '[::1]:7400')), undefined);
-  assert.match(messageOf(add('', 'h:1')) ?? '', /^id: a node id is made of/);
-  assert.match(messageOf(add('d', 'nowhere')) ?? '', /^address: an address is host:port/);
+  assert.match(messageOf(add('', 'h:1')) ?? '', /^id: a node id must consist of/);
+  assert.match(messageOf(add('d', 'nowhere')) ?? '', /^address: an address must be host:port/);
   assert.match(messageOf(add('d', 'h:70000')) ?? '', /port up to 65535/);
   const to = { type: 'transfer', id: 1, timeoutMs: 0 } as const;
   assert.equal(messageOf({ ...to, to: '' }), undefined);
-  assert.match(messageOf({ ...to, to: 'a b' }) ?? '', /node id is made of/);
+  assert.match(messageOf({ ...to, to: 'a b' }) ?? '', /node id must consist of/);
   const watch = { type: 'watch', id: 1, from: 0, filter: UNFILTERED } as const;
   assert.equal(messageOf({ ...watch, start: 'a', end: undefined }), undefined);
-  assert.match(messageOf({ ...watch, start: 'b', end: 'a' }) ?? '', /ends after it starts/);
+  assert.match(messageOf({ ...watch, start: 'b', end: 'a' }) ?? '', /must be after its start/);
   assert.match(
     messageOf({ ...watch, start: 'x'.repeat(70_000), end: undefined }) ?? '',
     /too long/,

@@ -55,7 +55,7 @@ test('[WHO-5] the log names what operators ask for, and the result', async () =>
     [
       `${by} add member d at d:1: done`,
       `${by} remove member refused: membership-refused: a change is under way`,
-      `${by} hand leadership to b: done`,
+      `${by} transfer leadership to b: done`,
       `${by} put this node into quarantine: done`,
       `${by} break lock 'jobs\\nx' (token 7, reason: 'stuck'): not-held`,
       `${by} set limits maxSessions=9: done`,
@@ -107,14 +107,14 @@ test('[WHO-6] a slow request is logged with its key, client and stages', async (
   await delivered();
   assert.deepEqual(log, [
     "warn: slow request: put 'config/rate' by the program of this node took " +
-      '1000 ms: queued 300, committed after 699, applied after 1, answered after 0',
+      '1000 ms: queued 300, committed after 699, applied after 1, responded after 0',
     "warn: slow request: get 'a' by the program of this node took " +
-      '1000 ms: queued 300, confirmed after 699, applied after 1, answered after 0',
+      '1000 ms: queued 300, confirmed after 699, applied after 1, responded after 0',
     "warn: slow request: lock 'jobs' by the program of this node took " +
-      '1001 ms: queued 300, committed after 699, applied after 2, answered after 0; ' +
+      '1001 ms: queued 300, committed after 699, applied after 2, responded after 0; ' +
       'it failed: invalid-argument',
     "warn: slow request: 2 commands from put 'a' on by the program of this node took " +
-      '1002 ms: queued 300, committed after 699, applied after 3, answered after 0',
+      '1002 ms: queued 300, committed after 699, applied after 3, responded after 0',
   ]);
 });
 
@@ -134,7 +134,7 @@ test('[WHO-6] a query that itself takes long is logged', async () => {
   await delivered();
   assert.deepEqual(log, [
     "warn: slow request: get 'a' by the program of this node took " +
-      '1500 ms: queued 0, confirmed after 0, applied after 0, answered after 1500',
+      '1500 ms: queued 0, confirmed after 0, applied after 0, responded after 1500',
   ]);
 });
 
@@ -178,7 +178,7 @@ test('[WHO-4] the log names a client by program, host, pid and address', async (
   const named = 'report.js on web-1 (pid 17, ADDRESS)';
   assert.deepEqual(lines, [
     `debug: ${named} connected`,
-    `info: ${named} asked to hand leadership over: done`,
+    `info: ${named} asked to transfer leadership: done`,
     `debug: ${named} disconnected`,
   ]);
 });

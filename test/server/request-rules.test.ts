@@ -18,16 +18,16 @@ const BEGIN = { type: 'begin', method: 'password', name: 'u', nonce: new Uint8Ar
 const ADD = { type: 'add', id: 'b', address: 'b:1', promote: true } as const;
 
 const BROKEN: readonly (readonly [Request, RegExp])[] = [
-  [{ ...WATCH, end: 'a' }, /ends after it starts/],
+  [{ ...WATCH, end: 'a' }, /must be after its start/],
   [{ ...WATCH, start: LONG, end: undefined }, /too long for any key/],
   [{ ...WATCH, end: LONG.repeat(20) }, /too-large: request of \d+ bytes/],
   [{ ...GRANT, name: '' }, /must not be empty/],
   [{ ...GRANT, name: LONG }, /too long for any key/],
   [{ ...CALL, type: 'transfer', to: 'a\nb' }, /invalid-argument/],
-  [{ ...CALL, type: 'member', change: { ...ADD, id: LONG } }, /a node id has at most/],
-  [{ ...CALL, type: 'member', change: { ...ADD, address: 'nowhere' } }, /is host:port/],
+  [{ ...CALL, type: 'member', change: { ...ADD, id: LONG } }, /a node id must have at most/],
+  [{ ...CALL, type: 'member', change: { ...ADD, address: 'nowhere' } }, /must be host:port/],
   [{ type: 'examine', id: 1, diagnostic: { type: 'profile', durationMs: 1e9 } }, /at most 60 s/],
-  [{ type: 'login', id: 1, step: { ...BEGIN, name: LONG } }, /name of a user has at most/],
+  [{ type: 'login', id: 1, step: { ...BEGIN, name: LONG } }, /name of a user must have at most/],
   [{ type: 'login', id: 1, step: { ...BEGIN, nonce: new Uint8Array(1) } }, /16 to 64 bytes/],
 ];
 

@@ -201,7 +201,10 @@ test('[WATCH-58] a revision too large for a message loses old values, or ends th
   model.settle();
   assert.equal(all.target.ended?.code, 'overrun');
   assert.equal(all.target.ended?.resumeFrom, 4);
-  assert.match(all.target.ended?.message ?? '', /revision 3 changed more than fits in 5000 bytes/);
+  assert.match(
+    all.target.ended?.message ?? '',
+    /revision 3 has more changes than fit in 5000 bytes/,
+  );
 });
 
 test('[WATCH-59] all changes of a revision come in one message, however many', () => {

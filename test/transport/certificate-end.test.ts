@@ -43,11 +43,11 @@ test('[CONF-18] two weeks before, a warning names the authority that ends', () =
   assert.equal(expiryWarning(end, at - 14 * DAY - 1), undefined);
   const when = new Date(at).toISOString();
   const remedy = 'replace it on all nodes and clients';
-  const soon = `authority (CN=root) ends in 1 day, at ${when}: ${remedy} before`;
+  const soon = `authority (CN=root) expires in 1 day, at ${when}: ${remedy} before then`;
   assert.equal(expiryWarning(end, at - 1.5 * DAY), soon);
   assert.match(
     expiryWarning(end, at) ?? '',
-    /^authority \(CN=root\) has ended, .*no new connection/,
+    /^authority \(CN=root\) expired at .*new connections fail/,
   );
   assert.equal(new RenewableTls({ key: node, cert: node, ca: root }).expiresAt, at);
 });
@@ -62,7 +62,7 @@ test('[CONF-18] a renewal is warned of at once if its authority ends soon', () =
   Object.assign(tls, { cert: node, ca: root });
   watch.renewed();
   assert.equal(said.length, 1);
-  assert.match(said[0] ?? '', /^this node's authority \(CN=root\) ends in 1 day/);
+  assert.match(said[0] ?? '', /^this node's authority \(CN=root\) expires in 1 day/);
 });
 
 test("[NET-62] a rejection for a certificate's validity period names the clock, too", () => {

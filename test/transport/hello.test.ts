@@ -88,12 +88,12 @@ test('[LEVEL-3] the highest version that both sides know is spoken', () => {
 test('[NET-7] wrong versions and unknown stream kinds are rejected', () => {
   const hello = { streamKind: 'peer', version: PROTOCOL_VERSION, payload: PAYLOAD } as const;
   const older = encodeHello({ ...hello, version: 2 });
-  assertBroken(older, 'wrong-version', /version 2, this side speaks 3 to 4/);
+  assertBroken(older, 'wrong-version', /version 2, supported are 3 to 4/);
   const beyond = encodeHelloReply(
     { streamKind: 'peer', version: 5 },
     { type: 'accepted', payload: PAYLOAD },
   );
-  assert.throws(() => read([beyond], 'helloReply'), /version 5, this side speaks 3 to 4/);
+  assert.throws(() => read([beyond], 'helloReply'), /version 5, supported are 3 to 4/);
   const unknown = encodeHello(hello).slice();
   unknown[6] = 9;
   assertBroken(unknown, 'unknown-stream-kind', /9/);

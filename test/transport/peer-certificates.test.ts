@@ -69,7 +69,7 @@ test('[NET-42] a certificate that names another node is rejected by both sides',
   dial(a, b);
   await eventually('a says why', () => a.recorder.noticed(/does not name 'b'/) > 0);
   dial(b, a);
-  await eventually('b is told', () => b.recorder.noticed(/refused this node.*name 'b'/) > 0);
+  await eventually('b is told', () => b.recorder.noticed(/rejected this node.*name 'b'/) > 0);
   assert.deepEqual(a.recorder.seen, []);
 });
 

@@ -95,9 +95,9 @@ test('[SRV-72] a user who does not exist has a stable salt, like any other user'
 test('[API-525] a client declines to hash its password cheaply, or with much memory', () => {
   const hash = newPasswordHash();
   assert.equal(checkHash(hash), undefined);
-  assert.match(checkHash({ ...hash, log2N: 14 }) ?? '', /too easy to guess/);
-  assert.match(checkHash({ ...hash, blockSize: 1 }) ?? '', /too easy to guess/);
-  assert.match(checkHash({ ...hash, parallelism: 0 }) ?? '', /too easy to guess/);
+  assert.match(checkHash({ ...hash, log2N: 14 }) ?? '', /too weak/);
+  assert.match(checkHash({ ...hash, blockSize: 1 }) ?? '', /too weak/);
+  assert.match(checkHash({ ...hash, parallelism: 0 }) ?? '', /too weak/);
   assert.match(checkHash({ ...hash, log2N: 40 }) ?? '', /too much memory/);
   assert.match(checkHash({ ...hash, parallelism: 200 }) ?? '', /too much memory/);
 });

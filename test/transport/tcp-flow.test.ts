@@ -149,7 +149,7 @@ test('[NET-25] a peer without a sign of life is disconnected and dialed again', 
   // The peer reads but sends nothing, like a process that hangs after the handshake.
   const mute = await stuckServer('peer', 'bulk');
   a.transport.setPeers(new Map([[nodeId('x'), mute.address]]));
-  await eventually('it is given up', () => a.recorder.noticed(/no sign of life for 30 ms/) > 0);
+  await eventually('it is given up', () => a.recorder.noticed(/no response for 30 ms/) > 0);
   assert.equal(a.recorder.lost[0], 'x');
   const peers = (): number => mute.accepted.filter((kind) => kind === 'peer').length;
   await eventually('it is dialed again', () => peers() > 1);

@@ -88,7 +88,7 @@ test('[NET-20] garbage', async () => {
 test('[NET-20] a protocol version that no release speaks, which gets the reason', async () => {
   const hello = { streamKind: 'peer', version: 2, payload: new Uint8Array(0) } as const;
   const one = newRogue().send(encodeHello(hello));
-  await assertThrownOut(one, /protocol version 2, this side speaks 3 to 4/);
+  await assertThrownOut(one, /protocol version 2, supported are 3 to 4/);
   const reply = decodeHelloReply(one.response()!);
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-version');
 });
@@ -111,7 +111,7 @@ test('[NET-20] a hello too long for an unauthenticated client', async () => {
 test('[NET-20] a hello whose identity cannot be read', async () => {
   const payload = Uint8Array.of(1, 2, 3);
   const hello = encodeHello({ streamKind: 'peer', version: PROTOCOL_VERSION, payload });
-  await assertThrownOut(newRogue().send(hello), /unreadable identity/);
+  await assertThrownOut(newRogue().send(hello), /malformed peer identity/);
 });
 
 test('[NET-20] garbage after a proper hello', async () => {
@@ -128,7 +128,7 @@ test('[NET-20] a frame over the limit', async () => {
 test('[NET-20] a frame cut off by the end of the connection', async () => {
   const one = await insider();
   one.send(framed(heartbeat('x', 'b', 999)).subarray(0, 18)).socket.end();
-  await assertThrownOut(one, /'x'.*ended inside a frame/);
+  await assertThrownOut(one, /'x'.*ended in the middle of a frame/);
   assert.ok(!b.recorder.rounds().includes(999));
 });
 
@@ -181,7 +181,7 @@ test('[NET-13] the node says whether a second store gets the id of a connected p
   // Only the node knows which store is on record.
   b.recorder.rejection = 'another node has this name';
   const second = newRogue().greet(identityOf('x', { storeId: 'another' }));
-  await assertThrownOut(second, /refused peer 'x'.*another node has this name/);
+  await assertThrownOut(second, /rejected peer 'x'.*another node has this name/);
   assert.equal(first.closed, false);
   b.recorder.rejection = undefined;
   const third = newRogue().greet(identityOf('x', { storeId: 'another' }));
@@ -207,7 +207,7 @@ test('[NET-24] silent unknown connections are limited in number and in time', as
   await eventually('those over the limit are closed', () => {
     return silent.filter((one) => one.closed).length >= 3;
   });
-  assert.ok(b.recorder.noticed(/more than 3 connections are neither clients nor peers/) === 1);
+  assert.ok(b.recorder.noticed(/more than 3 connections are still in their handshake/) === 1);
   await eventually('the rest is closed in time', () => silent.every((one) => one.closed));
   const welcome = newRogue().greet(identityOf('x'));
   await eventually('there is room again', () => b.recorder.hasSeen('x'));
@@ -254,7 +254,7 @@ test('[NET-23] a rejected client gets the reason, which is also logged', async (
     code: 'wrong-cluster',
     reason: "this is cluster 'test', not 'elsewhere'",
   });
-  assert.equal(b.recorder.noticed(/refused a client.*elsewhere/), 1);
+  assert.equal(b.recorder.noticed(/rejected a client.*elsewhere/), 1);
 });
 
 test('[NET-23] a node that serves no clients says so', async () => {

@@ -55,7 +55,7 @@ test('[NET-48] a running process keeps a second one with its store out', async (
   await eventually('c is in', () => b.recorder.hasSeen('c'));
   const copy = new Rogue(b.address).greet(started('second', 'copy:1'));
   await eventually('the copy is refused', () => responseTo(copy) === 'data-in-use');
-  assert.ok(b.recorder.noticed(/runs twice/) > 0);
+  assert.ok(b.recorder.noticed(/has taken over/) > 0);
   assert.deepEqual(c.recorder.lost, []);
 });
 

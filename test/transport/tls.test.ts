@@ -84,7 +84,10 @@ test('[NET-26] plain speech to a port with TLS is rejected, and the other way ro
   await eventually('the connection is closed', () => rogue.closed);
   await eventually('with a reason', () => a.recorder.noticed(/TLS failed/) > 0);
   a.transport.setPeers(new Map([[nodeId('p'), plain.address]]));
-  await eventually('TLS is noticed', () => plain.recorder.noticed(/TLS spoken to a port/) > 0);
+  await eventually(
+    'TLS is noticed',
+    () => plain.recorder.noticed(/a TLS connection to a plaintext port/) > 0,
+  );
   assert.deepEqual([a.recorder.seen, plain.recorder.seen], [[], []]);
 });
 

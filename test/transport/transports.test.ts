@@ -152,7 +152,7 @@ function rejectionTests(network: () => TestNetwork): void {
     const c = await network().start('c');
     a.transport.setPeers(new Map([[nodeId('b'), c.address]]));
     await eventually('the reason names both', () => {
-      return a.recorder.noticed(/'b' was expected at .*, 'c' answered/) > 0;
+      return a.recorder.noticed(/'b' expected at .*, but 'c' responded/) > 0;
     });
     assert.deepEqual(a.recorder.seen, []);
     a.transport.send(heartbeat('a', 'b', 1));
@@ -173,8 +173,8 @@ function admissionTests(network: () => TestNetwork): void {
     b.recorder.rejection = 'not a member';
     a.transport.setPeers(addressesOf(b));
     await eventually('it was tried several times', () => asked >= 4);
-    assert.equal(a.recorder.noticed(/refused this node: not a member/), 1);
-    assert.equal(b.recorder.noticed(/refused .*'a'.*not a member/), 1);
+    assert.equal(a.recorder.noticed(/rejected this node: not a member/), 1);
+    assert.equal(b.recorder.noticed(/rejected .*'a'.*not a member/), 1);
     b.recorder.rejection = 'still not a member';
     await eventually('the new reason is told', () => a.recorder.noticed(/still not/) === 1);
     b.recorder.rejection = undefined;
@@ -188,7 +188,7 @@ function admissionTests(network: () => TestNetwork): void {
     const b = await network().start('b');
     a.recorder.rejection = 'wiped';
     a.transport.setPeers(addressesOf(b));
-    await eventually('it says so', () => a.recorder.noticed(/refused by this node: wiped/) === 1);
+    await eventually('it says so', () => a.recorder.noticed(/rejected by this node: wiped/) === 1);
     assert.deepEqual(a.recorder.seen, []);
   });
 }

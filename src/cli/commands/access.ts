@@ -11,7 +11,7 @@ import { agrees } from '../passwords.ts';
 import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
 
 const NO_CERTIFICATES =
-  'nodes need no certificate: whoever reaches their ports can act as one, and do everything';
+  'nodes do not authenticate each other: anyone who reaches their ports can act as a node';
 
 /**
  * Returns a warning if an untrusted client could pose as a node; undefined if certificates identify
@@ -35,12 +35,15 @@ function warn(text: string): void {
 function checkAuthenticated({ user, login, roles }: Identity): void {
   const isAdmin = roles.some(({ powers }) => powers.includes('admin'));
   if (isAdmin) return;
-  const make = '`holdfast user add ops --role root` makes one';
+  const make = '`holdfast user add ops --role root` creates one';
   if (login === 'guest') {
-    throw rejected('denied', `log in as an admin to close access: add --user NAME; ${make}`);
+    throw rejected(
+      'denied',
+      `log in as an admin to enable authentication: add --user NAME; ${make}`,
+    );
   }
   const remedy = `\`holdfast user grant ${user} root\`, or log in as another user`;
-  throw rejected('denied', `user ${user} is no admin, and would be locked out: ${remedy}`);
+  throw rejected('denied', `user ${user} is not an admin, and would be locked out: ${remedy}`);
 }
 
 /** The open sessions of clients that have not logged in. */
@@ -74,8 +77,11 @@ async function enable(context: ClientContext, { yes, guestRole }: EnableFlags): 
   const sessions = isOpen ? await guestSessions(client.registry) : [];
   if (sessions.length > 0) {
     showSessions(sessions);
-    if (yes !== true && !(await agrees('Close access? [y/N] '))) {
-      throw rejected('aborted', 'access stays open; with --yes it is closed without a question');
+    if (yes !== true && !(await agrees('Enable authentication? [y/N] '))) {
+      throw rejected(
+        'aborted',
+        'authentication stays disabled; pass --yes to skip the confirmation',
+      );
     }
   }
   const guestRoles = guestRole ?? [];
@@ -113,11 +119,11 @@ function addStatus(parent: Command): void {
         const warning = (await nodeWarning(context)) ?? null;
         if (context.options.format === 'json') return printJson({ isOpen, guestRoles, warning });
         const left =
-          guestRoles.length === 0 ? 'nothing' : `what the role ${guestRoles.join(', ')} may`;
+          guestRoles.length === 0 ? 'nothing' : `what the role ${guestRoles.join(', ')} permits`;
         printLine(
           isOpen
-            ? 'open: everybody may do everything, without a login'
-            : `closed: clients that have not logged in may do ${left}`,
+            ? 'authentication is disabled: every client has all permissions'
+            : `authentication is enabled: anonymous clients may do ${left}`,
         );
         if (warning !== null) warn(warning);
       });
@@ -149,7 +155,7 @@ function addWhoami(program: Command): void {
             return rightRows(role).map((row) => [`${role.name} ${ANONYMOUS_LABEL}`, ...row]);
           }),
         ];
-        if (rows.length === 0) printLine('you have no rights');
+        if (rows.length === 0) printLine('you have no permissions');
         else printText(table(['role', 'may', 'on'], rows));
       });
     });

@@ -27,7 +27,7 @@ function addMembers(program: Command): void {
           const rows = members.map((one) => {
             return [one.id, one.address, one.role, one.release, one.newestLevel];
           });
-          printText(table(['id', 'address', 'role', 'release', 'knows level'], rows));
+          printText(table(['id', 'address', 'role', 'release', 'max level'], rows));
         } else
           for (const { id, address, role } of members) {
             printLine([id, address, role].map(printable).join('\t'));

@@ -83,7 +83,7 @@ function countText(nodes: readonly { readonly problem: string }[]): string {
 
 /** Fails early, so that the user does not wait for an archive that cannot be written. */
 async function expectWritable(file: string): Promise<void> {
-  if (existsSync(file)) throw cannotWrite(file, 'it is there already: name another one');
+  if (existsSync(file)) throw cannotWrite(file, 'it exists already: choose another name');
   try {
     await access(dirname(file), constants.W_OK);
   } catch (error) {

@@ -123,7 +123,7 @@ async function runCluster(
 }
 
 function storeOf({ store, data }: RunFlags): string {
-  return store === 'memory' ? 'memory store: nothing is kept' : `${store} store in ${data}`;
+  return store === 'memory' ? 'memory store: no data is persisted' : `${store} store in ${data}`;
 }
 
 /**

@@ -50,7 +50,7 @@ async function writeExport(
     if (record.ttlMs !== undefined) expiring++;
   }
   if (format === 'tsv' && expiring > 0) {
-    const lost = `${expiring} of the keys expire, which TSV does not tell`;
+    const lost = `${expiring} of the keys expire, which TSV cannot record`;
     process.stderr.write(`${lost}: export with --format jsonl or csv to keep their TTLs\n`);
   }
   return count;

@@ -62,12 +62,12 @@ const HELP = {
   retry: [
     'retried',
     'run dead or waiting jobs now, with their attempts reset',
-    'it runs, does not exist, or another job has its key',
+    'it is running, does not exist, or another job has its key',
   ],
   discard: [
     'discarded',
     'delete dead or waiting jobs, or a dormant schedule by its name',
-    'it runs, does not exist, or is a schedule that a process declares',
+    'it is running, does not exist, or is a schedule that a process declares',
   ],
 } as const;
 
@@ -80,7 +80,7 @@ function addSettlement(jobs: Command, action: keyof typeof HELP): void {
     .description(description)
     .option('--all <queue>', 'every dead letter of this queue or schedule')
     .addOption(
-      new Option('--state <state>', 'with --all: the jobs to take')
+      new Option('--state <state>', 'with --all: the jobs to select')
         .choices(['dead', 'waiting'])
         .default('dead'),
     )
@@ -123,7 +123,8 @@ function addRun(jobs: Command): void {
       const run = async ({ client, options }: ClientContext): Promise<void> => {
         const result = await client.jobs.runNow(name);
         printResult(options.format, result, result.id);
-        if (!result.added) process.stderr.write('No run was added: this one is unfinished.\n');
+        if (!result.added)
+          process.stderr.write('No run was added: the previous run is unfinished.\n');
       };
       await withClient(command, run, { exactlyOnce: true });
     });

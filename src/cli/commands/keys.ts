@@ -63,7 +63,7 @@ async function asHolder<Result>(
     .commit({ session: holder.session });
   if (outcome.succeeded) return outcome.results[0];
   const text = `token ${holder.token} does not hold lock '${name}'`;
-  throw rejected('not-held', `${text}: take the lock again, and then read the key again`);
+  throw rejected('not-held', `${text}: acquire the lock again, and then read the key again`);
 }
 
 function addPut(program: Command): void {

@@ -29,11 +29,11 @@ function printLevel(format: Format, { level = FIRST, members }: StatusReport): v
     });
     return;
   }
-  const next = level.level < newestLevel ? `; it can rise to ${newestLevel}` : '';
+  const next = level.level < newestLevel ? `; it can be raised to ${newestLevel}` : '';
   printLine(`the cluster is at level ${level.level}${next}`);
   if (waitsFor !== '') printLine(`waits: ${waitsFor}`);
   const rows = shown.map((one) => [one.id, one.release, one.newestLevel]);
-  printText(table(['id', 'release', 'knows level'], rows));
+  printText(table(['id', 'release', 'max level'], rows));
 }
 
 function addLevel(program: Command): void {

@@ -27,7 +27,7 @@ type AcquireOptions = Pick<LockOptions, 'mode' | 'permits' | 'limit' | 'lockDela
 
 function acquireOptions({ shared, permits, limit, delay, metadata }: LockFlags): AcquireOptions {
   if (permits !== undefined && limit === undefined) {
-    throw usageError('--permits needs --limit: how many permits there are');
+    throw usageError('--permits needs --limit: the total number of permits');
   }
   if (shared === true && limit !== undefined) {
     throw usageError('--shared and --limit exclude each other: readers have no permits');

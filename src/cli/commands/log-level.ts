@@ -54,13 +54,13 @@ function chosen(statuses: readonly EndpointStatus[], id: string | undefined): re
   const spares = statuses.filter(isSpare).map(({ status }) => status?.id);
   const nodes = nodesIn(statuses).filter((one) => !spares.includes(one.id));
   if (spares.includes(id) || nodes.length === 0) {
-    const remedy = 'it cannot check logins, so its log level is that of its configuration';
+    const remedy = 'it cannot authenticate clients, so set its log level in its configuration';
     throw rejected('failed', `${id ?? spares[0]} is a replica that holds no data: ${remedy}`);
   }
   const found = nodes.filter((one) => id === undefined || one.id === id);
   if (found.length > 0) return found;
   throw usageError(
-    `--node: there is no ${id}: the nodes are ${nodes.map((one) => one.id).join(', ')}`,
+    `--node: there is no node ${id}: the nodes are ${nodes.map((one) => one.id).join(', ')}`,
   );
 }
 

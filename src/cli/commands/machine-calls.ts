@@ -28,8 +28,8 @@ async function jsonArgument(what: string, argument: string): Promise<unknown> {
       return value;
     });
   } catch (error) {
-    const example = `write it in quotes of the shell, such as '{"seat":"12A"}' or '"text"'`;
-    throw usageError(`the ${what} is no JSON (${messageOf(error)}): ${example}`);
+    const example = 'quote it for the shell, such as \'{"seat":"12A"}\' or \'"text"\'';
+    throw usageError(`the ${what} is not valid JSON (${messageOf(error)}): ${example}`);
   }
 }
 

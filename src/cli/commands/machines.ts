@@ -114,8 +114,8 @@ async function agreesToLose(target: ConnectOptions, name: string): Promise<boole
     counted(effects, 'waiting effect', 'waiting effects'),
   ];
   process.stderr.write(
-    `Machine ${name} will be lost for ever: ${held.join(', ')}.\n` +
-      'No other can have this name. Keys that it has written stay.\n',
+    `Machine ${name} will be deleted permanently: ${held.join(', ')}.\nIts name cannot be ` +
+      'reused. Keys that it has written are kept.\n',
   );
   return await agrees('Drop it? [y/N] ');
 }
@@ -135,9 +135,9 @@ async function membersNeedingCode(
   const statuses = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
   return statuses.flatMap(({ status, error }, i) => {
     const { id } = members[i]!;
-    const end = 'until its log says that it can do without';
+    const end = 'until its log says that it can start without it';
     if (status === undefined)
-      return [`${id} does not answer (${error}): start it with the machine ${end}`];
+      return [`${id} does not respond (${error}): start it with the machine ${end}`];
     const dropped = status.droppedMachines?.find((one) => one.name === name);
     return dropped?.isNeeded === false
       ? []
@@ -171,7 +171,7 @@ ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
     .action(async (name: string, { yes }: { yes?: true }, command: Command) => {
       const { target } = await clientTarget(command);
       if (yes !== true && !(await agreesToLose(target, name))) {
-        throw rejected('aborted', `${name} stays; with --yes it is dropped without a question`);
+        throw rejected('aborted', `${name} was not dropped; pass --yes to skip the confirmation`);
       }
       await withClient(command, async ({ client, options: { format, timeoutMs } }) => {
         await client.registry.dropMachine(name);

@@ -41,7 +41,7 @@ function whereToBegin(flags: WatchFlags): { from?: number; initial?: true } {
   if (flags.from === undefined) return flags.initial === true ? { initial: true } : {};
   if (flags.initial === true) {
     throw usageError(
-      '--initial and --from exclude each other: --initial begins with what is there',
+      '--initial and --from exclude each other: --initial starts with the current entries',
     );
   }
   return { from: numberOption('--from', flags.from) };

@@ -102,9 +102,7 @@ function checkJson(text: string): void {
     JSON.parse(text);
   } catch (error) {
     const why = messageOf(error);
-    throw usageError(
-      `the value is not JSON (${why}); text stands in quotes: '"on"', or give --raw`,
-    );
+    throw usageError(`the value is not JSON (${why}); put text in quotes: '"on"', or give --raw`);
   }
 }
 

@@ -28,7 +28,7 @@ ${examples('holdfast quota set billing/ --keys 10000 --bytes 50000000')}`,
     .action(async (prefix: string, flags: SetFlags, command: Command) => {
       const { keys, bytes } = flags;
       if (keys === undefined && bytes === undefined) {
-        throw usageError('say what to limit: --keys, --bytes or both');
+        throw usageError('specify a limit: --keys, --bytes or both');
       }
       const limits: QuotaLimits = {
         ...(keys === undefined ? {} : { keys: numberOption('--keys', keys) }),

@@ -102,7 +102,7 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
   await removeLockFiles(kept);
   if (format === 'json') printJson({ ...survivor, kept });
   else {
-    printLine(`${data} begins a new cluster, from revision ${survivor.revision}`);
+    printLine(`${data} now holds a new cluster, from revision ${survivor.revision}`);
     printLine(`the old directory is ${kept}`);
     if (flags.peers === undefined) {
       printLine(`next, start ${survivor.node} without --peers, and let the others join it`);
@@ -164,7 +164,7 @@ async function recover(
     rmSync(rescued.file);
     const text = `--abandon is '${flags.abandon}', but ${data} belongs to the cluster`;
     throw usageError(
-      `${text} ${rescued.clusterId}. If an earlier run made it, nothing is left to do`,
+      `${text} ${rescued.clusterId}. If an earlier recovery created that, nothing is left to do`,
     );
   }
   const survivor = { ...rescued, file: rescued.file.replace(/\.new$/, '') };
@@ -175,8 +175,9 @@ async function recover(
 function existing(data: string): string {
   if (!existsSync(data)) throw new HoldfastError('data-directory', `'${data}' does not exist`);
   if (storeKindsIn(data).length > 0) return resolve(data);
-  const remedy = 'the store of an embedded node is read by `backupStore` in its program';
-  const text = `'${data}' is no data directory of \`holdfast serve\`: ${remedy}`;
+  const remedy =
+    'the store of an embedded node is backed up by calling `backupStore` in its program';
+  const text = `'${data}' is not a data directory of \`holdfast serve\`: ${remedy}`;
   throw new HoldfastError('data-directory', `${text}; see docs/operators/runbooks/lost-nodes.md`);
 }
 
@@ -219,7 +220,7 @@ async function replaceData(
   const isInPlace = !isMovable(data);
   const { kept } = isInPlace ? inPlaceRecoveryPaths(data) : recoveryPaths(data);
   if (existsSync(kept)) {
-    throw new HoldfastError('data-directory', `${kept} is there already: move it away first`);
+    throw new HoldfastError('data-directory', `${kept} exists already: move it away first`);
   }
   const peers = flags.peers ?? `${node}=${address}`;
   const store = durableKind(flags.store, data);

@@ -69,7 +69,8 @@ async function closeAll({ client: name, host }: ClientFilter, command: Command):
         (name ?? client?.name) === client?.name && (host ?? client?.host) === client?.host;
       if (client !== undefined && fits) found.push(id);
     }
-    if (found.length === 0) throw rejected('not-found', 'no session of such a client is open');
+    if (found.length === 0)
+      throw rejected('not-found', 'no open session matches that client or host');
     await Promise.all(found.map((id) => registry.closeSession(id).catch(ignoreExpired)));
     printResult(format, { closed: found }, `closed ${found.length}: ${found.join(' ')}`);
   });

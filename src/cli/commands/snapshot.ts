@@ -213,9 +213,9 @@ function restoredLine(restored: RestoredBackup, flags: RestoreFlags): string {
 
 function importedLine(etcd: EtcdImport): string {
   const { revision, users, accessClosed, lostPasswords, raisedLimits = {} } = etcd;
-  const access = accessClosed ? 'closed' : 'open';
+  const access = accessClosed ? 'enabled' : 'disabled';
   const line =
-    `from etcd at revision ${revision}; users: ${users}; access is ${access}` +
+    `from etcd at revision ${revision}; users: ${users}; authentication is ${access}` +
     Object.entries(raisedLimits)
       .map(([name, value]) => `; ${name} is raised to ${value}`)
       .join('');

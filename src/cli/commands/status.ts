@@ -269,7 +269,7 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
       if (!hasLeader(statuses)) {
         throw rejected(
           'no-leader',
-          'no node of --endpoints knows a leader now: a majority has to run',
+          'no node of --endpoints knows a leader now: a majority of the voters must be running',
         );
       }
       // Fail for a missing member only with --all. A health check of one node omits that flag, and

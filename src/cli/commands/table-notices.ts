@@ -47,7 +47,7 @@ function inWords(reason: NoticeReason): string {
     case 'noentry':
       return 'there was no entry';
     case 'tableDown':
-      return `the table went down (${reason.why})`;
+      return `the table was removed (${reason.why})`;
     default:
       return unreachable(reason);
   }

@@ -66,7 +66,7 @@ function addOpenAndDrop(table: Command): void {
     .action(async (name: string, flags: SessionFlag & { link?: true }, command: Command) => {
       const link = flags.link === true;
       if (link && flags.session === undefined) {
-        throw usageError('--link needs --session: the table goes with that session');
+        throw usageError('--link needs --session: the table is dropped when that session ends');
       }
       await withClient(command, async ({ client, options: { format } }) => {
         const { existed } = await client.registry.table(name, { ...sessionFlag(flags), link });
@@ -98,7 +98,9 @@ function connectFlag({ connect, peer }: StoreFlags): {
 } {
   if (connect === undefined && peer === undefined) return {};
   if (connect === undefined || peer === undefined) {
-    throw usageError('--connect and --peer go together: the type of the edge, and its session');
+    throw usageError(
+      '--connect and --peer must be given together: the type of the edge, and its session',
+    );
   }
   // The cast is safe: the client library validates the edge type.
   return { connect: { type: connect as EdgeType, peer: numberOption('--peer', peer) } };

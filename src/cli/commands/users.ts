@@ -129,7 +129,7 @@ function addLimit(user: Command): void {
     .action(async (name: string, flags: LimitFlags, command: Command) => {
       const limits = limitsIn(flags);
       if (Object.keys(limits).length === 0) {
-        throw usageError('say what to limit: --max-sessions or --writes-per-second');
+        throw usageError('specify a limit: --max-sessions or --writes-per-second');
       }
       await changeAccess(command, { user: name, ...limits, change: 'limited' }, (access) =>
         access.limitUser(name, limits),

@@ -143,7 +143,7 @@ async function quarantineAndRepair(
   for (const id of wrong) {
     await client.reinstall(id);
     repaired.push(id);
-    say(`${id}: refilled from the leader`);
+    say(`${id}: resynced from the leader`);
   }
   const again = await verifyWithProgress(client, options);
   if (format !== 'json') print(format, again);
@@ -168,7 +168,7 @@ function doubtAbout({ members }: Verification): string | undefined {
   if (right.length === 0) return 'no majority agrees, so it is unknown which replica is right';
   if (right.some(({ unserved }) => unserved === undefined)) return undefined;
   const [ids, name] = [right.map(({ id }) => id).join(', '), right[0]!.unserved![0]];
-  return `clients have got other results from machine ${name} than ${ids} computed`;
+  return `clients received different results from machine ${name} than ${ids} computed`;
 }
 
 async function verifyWithProgress(
@@ -205,8 +205,8 @@ function progressLine({ step, ready, members }: VerifyProgress): string {
 }
 
 const UNEQUAL_RULES =
-  'the `apply` of a state machine uses a clock, chance or something else outside its arguments, ' +
-  'or the nodes have different code or Node.js. Correct that, then run';
+  'the `apply` of a state machine uses a clock, randomness or something else outside its ' +
+  'arguments, or the nodes have different code or Node.js. Correct that, then run';
 const TOKENS_MAY_REPEAT =
   'if the machine changes keys, events or timers, fencing tokens may repeat. Before you use ' +
   'locks again, see `holdfast machine accept --help`';
@@ -289,7 +289,7 @@ function verificationJson(verification: Verification): Record<string, unknown> {
 
 function print(format: Format, verification: Verification): void {
   const { index, revision, keys, members, diverged, machines } = verification;
-  const counted = `${keys} records, the registry's own and sessions among them`;
+  const counted = `${keys} records, including internal records and sessions`;
   printLine(`compared at log index ${index}, revision ${revision}: ${counted}`);
   if (format === 'table') printTables(members);
   else for (const member of members) printMember(member);

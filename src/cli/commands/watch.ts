@@ -62,7 +62,7 @@ function watchOptions(prefix: string | undefined, flags: Flags): WatchOptions {
     throw usageError('watch takes a prefix or --range, not both');
   }
   if (range !== undefined && range.length > 2) {
-    throw usageError('--range takes a first key and, if it shall end, the key to end before');
+    throw usageError('--range takes a first key and an optional exclusive end key');
   }
   if (events !== undefined && events !== 'put' && events !== 'delete') {
     throw usageError(`--events takes put or delete, not '${events}'`);

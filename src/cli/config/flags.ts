@@ -103,7 +103,7 @@ const TABLE = {
   ephemeral: {
     rule: 'yesOrNo',
     flag: '--ephemeral',
-    help: 'stores never outlive their replicas, so the survivor of two goes on by itself',
+    help: 'stores are deleted with their replicas, so the survivor of two continues alone',
   },
   restore: {
     rule: 'text',

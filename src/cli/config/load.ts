@@ -24,7 +24,7 @@ export async function loadConfig(command: Command): Promise<Config> {
   const notices: string[] = [];
   const flags = fromFlags(command, SETTING_NAMES);
   const variables = fromEnvironment(process.env, SETTING_NAMES, (variable) => {
-    notices.push(`${variable} is no setting of this program and has no effect`);
+    notices.push(`${variable} is not a Holdfast setting and has no effect`);
   });
   const { config: named } = command.opts<{ config?: string }>();
   const warn = (text: string): void => void notices.push(text);
@@ -82,7 +82,7 @@ export function checkConfig(
 
 const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'ephemeral', 'restore'] as const;
 const CREATE_ADVICE =
-  '. With true, a service that has lost all its stores begins empty. For data that matter, give ' +
+  '. With true, a service that has lost all its stores starts empty. For important data, give ' +
   'a date shortly after the first deploy';
 
 /**
@@ -99,7 +99,7 @@ function checkNeeded(given: Settings): void {
   }
   const stray = isReplica ? undefined : OF_REPLICAS.find((name) => given.has(name));
   if (stray === undefined) return;
-  const rule = 'it goes with --discover, in place of --id and --peers';
+  const rule = 'it requires --discover instead of --id and --peers';
   throw usageError(`${given.get(stray)!.place}: ${stray} is for replicas: ${rule}`);
 }
 
@@ -108,10 +108,10 @@ function checkNeeded(given: Settings): void {
  * with the higher precedence wins.
  */
 const EXCLUSIVE = [
-  ['join', 'peers', '--peers names the founding nodes'],
-  ['discover', 'id', 'replicas get their ids by themselves'],
+  ['join', 'peers', '--peers names the initial members'],
+  ['discover', 'id', 'replicas generate their own ids'],
   ['discover', 'peers', 'replicas find each other'],
-  ['discover', 'join', 'replicas join by themselves'],
+  ['discover', 'join', 'replicas join automatically'],
   ['discover', 'route', 'replicas have no fixed ids'],
   ['token', 'token-file', 'a node has one join token'],
   ['verbose', 'log-level', '--verbose means --log-level debug'],

@@ -97,14 +97,14 @@ export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTl
   const tls = await readTlsFiles(tlsFiles(values));
   if (tls?.ca === undefined) {
     if ((peerCertificates ?? values.token ?? tokenFile) !== undefined) {
-      throw usageError('--peer-certificates and --token go with --tls-ca');
+      throw usageError('--peer-certificates and --token require --tls-ca');
     }
     if (clientCertificates !== undefined) {
-      throw usageError('--client-certificates goes with --tls-ca');
+      throw usageError('--client-certificates requires --tls-ca');
     }
   }
   if (tls === undefined) {
-    if (serverName !== undefined) throw usageError('--tls-server-name goes with --tls-cert');
+    if (serverName !== undefined) throw usageError('--tls-server-name requires --tls-cert');
     return {};
   }
   const { ca, cert, key } = tls;

@@ -30,7 +30,7 @@ export async function collectBundle(
       const here = { ...target, endpoints: [node.endpoint] };
       const [now] = await statusOf(here);
       if (now?.status === undefined) {
-        const problem = `it does not answer: ${now?.error}`;
+        const problem = `it does not respond: ${now?.error}`;
         return { node: { ...node, problem }, files: [] };
       }
       const status = { name: 'status.json', content: pretty(now.status) };

@@ -34,8 +34,8 @@ export function isComment(line: string): boolean {
 /** Returns the error message for a line without a TAB in `key TAB value` input. */
 export function missingTabError(line: string): string {
   if (isSetting(line)) return NO_SETTINGS;
-  if (line.startsWith('```')) return 'this is a fence of Markdown: remove it';
-  if (/^\s*(?:#|\/\/)/.test(line)) return 'import reads no comments: remove this line';
+  if (line.startsWith('```')) return 'this is a Markdown code fence: remove it';
+  if (/^\s*(?:#|\/\/)/.test(line)) return 'import does not support comments: remove this line';
   const remedy = /[,;]/.test(line) ? `; if this is a table, begin it with ${HEADER}` : '';
   return `no TAB between key and value${remedy}`;
 }
@@ -61,7 +61,7 @@ export function preambleOf(lines: readonly string[], delimiter: string): Preambl
   }
   const [key = '', value = ''] = rows[firstValue] ?? [];
   if (KEY_HEADING.test(key) && VALUE_HEADING.test(value)) {
-    const rule = 'this may be a header or a record: call the columns key and value';
+    const rule = 'this may be a header or a record: name the columns key and value';
     found.set(firstValue + 1, rule);
   }
   return found;

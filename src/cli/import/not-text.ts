@@ -14,7 +14,7 @@ const WORKBOOK = 'the input is a workbook or an archive: save the sheet as CSV, 
 /** The magic bytes of common binary formats, each with advice for the user. */
 const SIGNATURES: readonly (readonly [string, string])[] = [
   ['\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1', WORKBOOK],
-  [BACKUP_MAGIC, 'the input is a backup: `holdfast snapshot restore` begins a cluster from it'],
+  [BACKUP_MAGIC, 'the input is a backup: `holdfast snapshot restore` creates a cluster from it'],
   ['SQLite format 3\0', 'the input is a database: export its rows as CSV'],
 ];
 

@@ -24,7 +24,7 @@ export function bad(reason: string): Parsed {
 }
 
 export const NOT_UTF8 =
-  'not UTF-8: say how the file was saved, for example with --encoding windows-1252';
+  "not UTF-8: specify the file's encoding, for example with --encoding windows-1252";
 
 /** The fields of a JSON object, or the cells under the header of a table. */
 export interface Fields {

@@ -188,7 +188,7 @@ export class ClientAccess implements ClusterAccess {
     const maxKeys = wholeNumber(limits.keys ?? 0, 'keys');
     const maxBytes = wholeNumber(limits.bytes ?? 0, 'bytes');
     if (maxKeys + maxBytes === 0) {
-      throw new HoldfastError('invalid-argument', 'a quota limits keys, bytes or both');
+      throw new HoldfastError('invalid-argument', 'a quota must limit keys, bytes or both');
     }
     await this.#putQuota({ prefix: encodePrefix(prefix), maxKeys, maxBytes }, options);
   }
@@ -286,7 +286,7 @@ export class ClientAccess implements ClusterAccess {
     return this.#changeRights(role, options, (has) => {
       const left = withoutRight(has, right);
       if (left !== undefined) return left;
-      throw notFound(`role ${shown(role)} was not given this right for exactly these names`);
+      throw notFound(`role ${shown(role)} does not have this permission for exactly this range`);
     });
   }
 

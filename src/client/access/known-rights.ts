@@ -50,7 +50,7 @@ export class KnownRights {
     const user = rights.users.get(userId);
     const login = rights.logins.get(id);
     if (user === undefined || login === undefined) {
-      throw new HoldfastError('not-logged-in', 'this login has ended, or was taken away');
+      throw new HoldfastError('not-logged-in', 'the credential expired or was revoked');
     }
     const { type, endsInMs } = this.#loginDetails(login);
     const ends = endsInMs === undefined ? {} : { endsInMs };

@@ -61,7 +61,7 @@ export function withoutRight(
 
 function power(given: ClusterPermission): ClusterPermission {
   if (POWERS.includes(given)) return given;
-  throw invalid(`there is no right '${given}': ${POWERS.join(', ')}, or names with \`to\``);
+  throw invalid(`unknown permission '${given}': ${POWERS.join(', ')}, or names with \`to\``);
 }
 
 function isSameRange(one: Grant, other: Grant): boolean {
@@ -82,9 +82,11 @@ function grantOf(right: NamesRight): Grant {
 
 function rangeOf({ key, prefix, start, end }: NamedRange): Pick<Grant, 'start' | 'end'> {
   if ([key, prefix, start].filter((one) => one !== undefined).length !== 1) {
-    throw invalid("a right is for a key, a prefix ('' for all names), or names from start to end");
+    throw invalid(
+      "a permission applies to a key, a prefix ('' for all names), or names from start to end",
+    );
   }
-  if (end !== undefined && start === undefined) throw invalid('end takes a start');
+  if (end !== undefined && start === undefined) throw invalid('end requires start');
   if (key !== undefined) {
     const only = encodeKey(key);
     return { start: only, end: `${only}\0` };

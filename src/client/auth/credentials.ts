@@ -106,11 +106,11 @@ class PasswordCredentials implements Credentials {
     try {
       password = await this.#password();
     } catch (error) {
-      const message = `the function for the password failed: ${messageOf(error)}`;
+      const message = `the password callback failed: ${messageOf(error)}`;
       throw new Error(message, { cause: error });
     }
     if (typeof password === 'string') return password;
-    throw new Error(`the function for the password returned no text but ${typeof password}`);
+    throw new Error(`the password callback must return a string, not ${typeof password}`);
   }
 
   accepted(): void {

@@ -178,7 +178,7 @@ class LoginChannel implements Channel, EndpointEvents {
       return;
     }
     const result = responseIn(response);
-    if (result === undefined) this.#fail('its answer to the login cannot be read');
+    if (result === undefined) this.#fail('its authentication response is malformed');
     else if (result.type === 'accepted') this.#accepted(result.proof);
     else if (this.#credentials.method !== 'actFor') void this.#prove(result, this.#credentials);
   }
@@ -187,7 +187,7 @@ class LoginChannel implements Channel, EndpointEvents {
     if (this.#credentials.method === 'actFor') return this.#ready('ready');
     const proven = this.#proven;
     if (proven === undefined || !isNodesProof(proof, proven.keys, proven.terms)) {
-      this.#fail('it does not know this user, so it is no node of the cluster', 'wrong-cluster');
+      this.#fail('the server failed mutual authentication: check the endpoint', 'wrong-cluster');
       return;
     }
     this.#credentials.accepted();
@@ -201,7 +201,8 @@ class LoginChannel implements Channel, EndpointEvents {
     const rejection = hash === undefined ? undefined : checkHash(hash);
     this.#rounds += 1;
     if (rejection !== undefined) return this.#fail(rejection);
-    if (this.#rounds > MAX_ROUNDS) return this.#fail('rights change all the time');
+    if (this.#rounds > MAX_ROUNDS)
+      return this.#fail('permissions keep changing concurrently: retry');
     const terms = {
       clusterId: this.#clusterId,
       name: credentials.name,

@@ -163,7 +163,7 @@ export async function inspectBackup(source: BackupSource): Promise<BackupReport>
 function checkAgreement(metadata: BackupMetadata, summary: SnapshotSummary): void {
   if (metadata.revision === summary.revision && metadata.time === summary.time) return;
   const text =
-    `damaged backup: it says revision ${metadata.revision} at ${metadata.time}, its contents ` +
-    `are revision ${summary.revision} at ${summary.time}`;
+    `damaged backup: its header has revision ${metadata.revision} at ${metadata.time}, its ` +
+    `contents are revision ${summary.revision} at ${summary.time}`;
   throw new HoldfastError('corrupt-data', text);
 }

@@ -52,7 +52,7 @@ async function begin(source: BackupSource, options: BackupOptions): Promise<Star
   const last = failures.at(-1)!;
   if (failures.length === 1 || last.code === 'aborted') throw last;
   const all = failures.map(({ message }, i) => `${source.endpoints[i]}: ${message}`).join('; ');
-  throw new HoldfastError(last.code, `no endpoint gave a backup: ${all}`, { cause: last });
+  throw new HoldfastError(last.code, `no endpoint returned a backup: ${all}`, { cause: last });
 }
 
 /** A backup that an endpoint has started to send. */
@@ -151,7 +151,12 @@ class BackupCall implements Exchange {
       case 'watchStarted':
       case 'watchEvents':
       case 'watchEnded':
-        this.#finish(new HoldfastError('internal', `a backup was answered with ${response.type}`));
+        this.#finish(
+          new HoldfastError(
+            'internal',
+            `unexpected response to a backup request: ${response.type}`,
+          ),
+        );
         return;
       default:
         unreachable(response);
@@ -183,7 +188,7 @@ class BackupCall implements Exchange {
   }
 
   close(): void {
-    this.#finish(new HoldfastError('closed', 'the backup was given up'));
+    this.#finish(new HoldfastError('closed', 'the backup was cancelled'));
   }
 
   readonly #abort = (): void => {

@@ -32,5 +32,5 @@ export function describeOtherFile(head: string, isInGzip: boolean): string {
   const other = OTHERS.find(([pattern]) => pattern.test(head));
   if (other !== undefined) return `${subject} is ${other[1]}`;
   const remedy = 'give a file from `holdfast snapshot save` or `etcdctl snapshot save`';
-  return `${subject} does not begin like a backup or a snapshot of etcd: ${remedy}`;
+  return `${subject} is neither a backup nor an etcd snapshot: ${remedy}`;
 }

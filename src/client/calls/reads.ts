@@ -46,7 +46,7 @@ export function listQuery(options: ListOptions): RangeQuery {
     throw new HoldfastError('invalid-argument', message);
   }
   if (options.after !== undefined && (sortBy !== 'key' || descending)) {
-    const rule = '"after" goes with key order only: give a limit, or sort what records() gives';
+    const rule = '"after" requires key order: set a limit, or sort the result of records()';
     throw new HoldfastError('invalid-argument', rule);
   }
   const plain: RangeQuery = {

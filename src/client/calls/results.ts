@@ -7,7 +7,9 @@ export type QueryResult = Exclude<QueryResponse, { type: 'error' }>;
 
 /** Returns the error for a response whose type does not match the request. */
 export function unexpectedResult(type: string, outcome: Outcome = 'not-applied'): HoldfastError {
-  return new HoldfastError('internal', `a registry call was answered with ${type}`, { outcome });
+  return new HoldfastError('internal', `unexpected response to a registry call: ${type}`, {
+    outcome,
+  });
 }
 
 /** Narrows a command or query result to the expected type. Throws for any other type. */

@@ -286,6 +286,6 @@ function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
 }
 
 function notSentInTime(): HoldfastError {
-  const why = 'it waited for earlier writes of this client, or for room in its session';
-  return new HoldfastError('timeout', `the write did not get its turn in time: ${why}`);
+  const why = 'it waited for earlier writes of this client, or for capacity in its session';
+  return new HoldfastError('timeout', `the write timed out before it was sent: ${why}`);
 }

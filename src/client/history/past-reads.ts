@@ -26,7 +26,7 @@ export function explainUnknown(first: string): (error: unknown) => never {
   return (error) => {
     const isUnknown = error instanceof HoldfastError && error.fields?.reason === 'unknown-query';
     if (!isUnknown) throw error;
-    const message = `the node runs an older release: this takes ${first} or a later one`;
+    const message = `the node runs an older release: this call requires ${first} or a later one`;
     throw new HoldfastError('wrong-version', message, { cause: error });
   };
 }

@@ -65,6 +65,6 @@ class ClientTimeline implements Timeline {
 
 function tooEarly({ revision, date }: RevisionDate): HoldfastError {
   const reach = `history reaches back to ${date.toISOString()} (revision ${revision})`;
-  const remedy = 'the limits historyMs, historyRevisions and historyBytes keep more of it';
+  const remedy = 'to keep more, raise the limits historyMs, historyRevisions and historyBytes';
   return new HoldfastError('compacted', `${reach}; ${remedy}`);
 }

@@ -70,7 +70,7 @@ export class ClientJobs implements Jobs {
       name,
       add: async (data, options = {}) => {
         if (typeof options !== 'object' || !options)
-          throw invalid('add takes an object of options');
+          throw invalid('add() takes an object of options');
         const { timeout, signal, ...job } = options;
         return await prepare(data, job, (add) =>
           this.#propose<AddedJob>(add, { timeout, signal } as CallOptions),
@@ -95,7 +95,7 @@ export class ClientJobs implements Jobs {
   async list(options: ListJobsOptions = {}): Promise<readonly JobDetails[]> {
     const { queue, state, limit = DEFAULT_LIST_LIMIT, after, ...read } = options;
     if (queue !== undefined) checkName(queue);
-    if (!STATES.includes(state)) throw invalid("state is 'waiting', 'running' or 'dead'");
+    if (!STATES.includes(state)) throw invalid("state must be 'waiting', 'running' or 'dead'");
     const all: JobDetails[] = [];
     for (let left = wholeNumber(limit, 'limit'); ; left = limit - all.length) {
       const page = { limit: Math.min(left, JOB_LIMITS.batch), after: all.at(-1)?.cursor ?? after };

@@ -49,7 +49,8 @@ export function invalid(text: string): HoldfastError {
 
 export function checkName(name: unknown): string {
   if (typeof name === 'string' && QUEUE_NAME.test(name)) return name;
-  const rule = 'it has 1 to 128 letters, digits and "_ . / -", and begins with a letter or digit';
+  const rule =
+    'it must have 1 to 128 letters, digits and "_ . / -", and begin with a letter or digit';
   throw invalid(`the name '${oneLine(String(name), 140)}' of a queue or schedule: ${rule}`);
 }
 
@@ -64,7 +65,7 @@ export function durationOrZero(value: Duration, what: string): number {
 function count(value: number, what: string, max = Number.MAX_SAFE_INTEGER): number {
   if (Number.isSafeInteger(value) && value >= 1 && value <= max) return value;
   const range = max === Number.MAX_SAFE_INTEGER ? 'from 1' : `from 1 to ${max}`;
-  throw invalid(`${what} is ${String(value)}: it is a whole number ${range}`);
+  throw invalid(`${what} is ${String(value)}: it must be a whole number ${range}`);
 }
 
 export function workSettings(
@@ -113,7 +114,7 @@ export function cronSettings(
   const { cron, timeZone = 'UTC', missed = 'once', ...others } = given;
   const { overlap = missed === 'all' ? 'wait' : 'skip', ...options } = others;
   if (!['skip', 'wait', 'allow'].includes(overlap)) {
-    throw invalid("overlap is 'skip', 'wait' or 'allow'");
+    throw invalid("overlap must be 'skip', 'wait' or 'allow'");
   }
   const rule = { ...checkSchedule({ cron, timeZone, missed }), overlap };
   const limit = overlap === 'allow' ? undefined : 1;
@@ -131,12 +132,12 @@ export function addCommand(queue: string, value: unknown, options: JobOptions): 
     if (text === undefined || (typeof text === 'string' && text.length <= JOB_LIMITS.textChars)) {
       continue;
     }
-    throw invalid(`${what} is text of at most ${JOB_LIMITS.textChars} characters`);
+    throw invalid(`${what} must be a string of at most ${JOB_LIMITS.textChars} characters`);
   }
-  if (delay !== undefined && at !== undefined) throw invalid('a job has delay or at, not both');
+  if (delay !== undefined && at !== undefined) throw invalid('a job takes delay or at, not both');
   const date = at?.getTime?.();
   if (at !== undefined && !(date! >= 0 && at.getUTCFullYear() <= 9999)) {
-    throw invalid('at is a valid Date of the years 1970 to 9999');
+    throw invalid('`at` must be a valid Date of the years 1970 to 9999');
   }
   const delayMs = delay === undefined ? undefined : durationOrZero(delay, 'delay');
   return { type: 'add', queue, data: dataText(queue, value), key, delayMs, at: date, traceparent };
@@ -151,7 +152,7 @@ function dataText(queue: string, value: unknown): string {
     throw new HoldfastError('invalid-value', why, { cause });
   }
   if (text.length <= JOB_LIMITS.dataChars) return text;
-  const rule = `the limit is ${JOB_LIMITS.dataChars}. Store it elsewhere, and add its address`;
+  const rule = `the limit is ${JOB_LIMITS.dataChars}. Store it elsewhere, and pass a reference`;
   const why = `the data of a job of ${queue} has ${text.length} characters as JSON: ${rule}`;
   throw new HoldfastError('too-large', why);
 }

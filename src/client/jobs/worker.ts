@@ -70,8 +70,9 @@ export class JobWorker {
 
   add(settings: WorkSettings): void {
     const { name } = settings;
-    if (this.#stopping) throw new HoldfastError('stopped', `${name}: jobs have stopped here`);
-    if (this.#queues.has(name)) throw invalid(`${name} already has a handler here`);
+    if (this.#stopping)
+      throw new HoldfastError('stopped', `${name}: this process has stopped running jobs`);
+    if (this.#queues.has(name)) throw invalid(`${name} already has a handler in this process`);
     this.#queues.set(name, new WorkedQueue(this.#host, settings, this.#pump));
     this.#pump();
   }
@@ -95,7 +96,8 @@ export class JobWorker {
   /** Aborts the present runs for a stop, by default each after the `drain` of its queue. */
   abortIn(delayMs: number | undefined): void {
     for (const run of this.#runs) {
-      const abort = (): void => run.abort(new HoldfastError('stopped', 'the process stops'), true);
+      const abort = (): void =>
+        run.abort(new HoldfastError('stopped', 'the process is stopping'), true);
       const ms = delayMs ?? run.owner.settings.drainMs;
       this.#cancelAborts.push(this.#host.environment.setTimer(ms, abort));
     }
@@ -147,7 +149,8 @@ export class JobWorker {
         }
         const isUseless = this.#stopping !== undefined && !this.#isInDoubt && !this.#ended.length;
         if (isUseless || signal.aborted) break;
-        if (failures > 0) this.#warn('wait', `jobs wait for the cluster: ${messageOf(error)}`);
+        if (failures > 0)
+          this.#warn('wait', `jobs are paused until the cluster responds: ${messageOf(error)}`);
         await pause(backoffMs(RETRY, failures++), environment, signal);
       }
     }
@@ -212,7 +215,10 @@ export class JobWorker {
       try {
         if (this.#stopping === undefined) queue.received(claims, session, revision);
       } catch (error) {
-        this.#warn(`wait ${name}`, `the jobs of ${name} cannot run here: ${messageOf(error)}`);
+        this.#warn(
+          `wait ${name}`,
+          `the jobs of ${name} cannot run in this process: ${messageOf(error)}`,
+        );
       }
       for (const claim of claims.runs) this.#start(queue, session, claim);
     }

@@ -76,7 +76,7 @@ export async function* allRecords(
   options: Omit<ListOptions, 'after'>,
 ): AsyncGenerator<RegistryRecord> {
   if ((options.sortBy ?? 'key') !== 'key' || options.descending === true) {
-    const rule = 'records() gives key order: list() sorts one page';
+    const rule = 'records() always yields in key order: use list() to sort one page';
     throw new HoldfastError('invalid-argument', rule);
   }
   let left = options.limit ?? Infinity;

@@ -66,14 +66,14 @@ export class ClusterPin {
     this.#hasMetCluster ||= this.isBound || clusterId !== '';
     // A node without a cluster may join a different one later, which would then get our requests.
     if (clusterId === '' && this.#hasMetCluster)
-      return { reason: 'it is in no cluster yet', code: undefined };
+      return { reason: 'it has not joined a cluster yet', code: undefined };
     if (!this.isBound || clusterId === this.#clusterId) return undefined;
     if (this.#formerIds.includes(clusterId)) {
       const reason = `it belongs to the cluster ${clusterId}, which a restore has replaced`;
       return { reason: `${reason} by ${this.#clusterId}: stop this node`, code: 'wrong-cluster' };
     }
     if (clusterName === this.#clusterName && this.#isSuccessor(clusterId)) {
-      const reason = 'it belongs to a restored cluster, and the original one may still work';
+      const reason = 'it belongs to a restored cluster, and the original one may still be running';
       return this.isClusterLost ? undefined : { reason, code: undefined };
     }
     const found = `this is cluster '${clusterName}' with id ${clusterId}`;

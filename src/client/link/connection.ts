@@ -98,7 +98,7 @@ export class Connection {
       ping: () => this.post({ type: 'status', id: ++this.#lastId }),
       silent: () => events.silent?.(this),
       slow: () => events.slow?.(this),
-      dead: () => this.#end(`silent for ${2 * silenceMs} ms`, undefined),
+      dead: () => this.#end(`no data received for ${2 * silenceMs} ms`, undefined),
     });
   }
 
@@ -133,7 +133,7 @@ export class Connection {
         this.#awaitOpening(responseTimeoutMs - totalMs, responseTimeoutMs);
       } else if (environment.now() - begunAt > leftMs * STALLED) {
         this.#awaitOpening(leftMs, totalMs);
-      } else this.#end(`no answer within ${totalMs} ms`, undefined);
+      } else this.#end(`no response within ${totalMs} ms`, undefined);
     });
   }
 

@@ -222,7 +222,7 @@ export class Connector {
     const { all, discoveryFault } = this.#options.endpoints;
     const reasons = [...new Set([...all, ...this.#rejections.keys()])].map((address) => {
       const rejection = this.#rejections.get(address);
-      return `${address}: ${rejection?.reason ?? 'no answer yet'}`;
+      return `${address}: ${rejection?.reason ?? 'no response yet'}`;
     });
     if (discoveryFault !== undefined) reasons.push(`discover: ${discoveryFault}`);
     return reasons.join('; ');

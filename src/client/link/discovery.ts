@@ -13,7 +13,8 @@ const LOCAL_PORTS = /^local:(\d{1,5})-(\d{1,5})(?:\?expect=(\d{1,3}))?$/;
 const MAX_LOCAL_PORTS = 100;
 const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
 const RULE =
-  "discover is 'dns:NAME:PORT', 'srv:NAME', 'local:FIRST-LAST', a list of host:port, or a function";
+  "discover must be 'dns:NAME:PORT', 'srv:NAME', 'local:FIRST-LAST', a list of host:port, or a " +
+  'function';
 
 /** A range of ports on this machine. */
 export interface LocalPorts {
@@ -93,7 +94,7 @@ function checkedResolver(server: string): Resolver {
   try {
     return resolverAt(server);
   } catch {
-    throw invalid(`discover: the DNS server '${oneLine(server, 100)}' is no IP address`);
+    throw invalid(`discover: the DNS server '${oneLine(server, 100)}' is not an IP address`);
   }
 }
 
@@ -114,7 +115,7 @@ function checked(addresses: unknown): readonly string[] {
     if (typeof address !== 'string' || hostOf(address) === undefined) {
       throw invalid(`${shown} is not host:port`);
     }
-    if (parseAddress(address).port === 0) throw invalid(`${shown}: nobody can connect to port 0`);
+    if (parseAddress(address).port === 0) throw invalid(`${shown}: cannot connect to port 0`);
   }
   return [...new Set<string>(addresses)];
 }

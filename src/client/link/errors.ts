@@ -65,7 +65,9 @@ export function readResponse<T, Sent>(
     return decode(payload, sent);
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
-    const message = `the node's answer cannot be read: ${error.message}; do both run one version?`;
+    const message =
+      `the node's response is malformed: ${error.message}; check that client and node run ` +
+      'compatible releases';
     throw new HoldfastError('wrong-version', message, { outcome, cause: error });
   }
 }

@@ -50,7 +50,8 @@ export class LeaderLookup {
     const { environment, named } = this.#options;
     this.#cancelClosing?.();
     this.#cancelClosing = environment.setTimer(KEEP_MS, () => this.close());
-    for (const one of this.#connections) if (one.address === silent) one.close('it is silent');
+    for (const one of this.#connections)
+      if (one.address === silent) one.close('it does not respond');
     if (this.#connections.size === 0) this.#connect(silent);
     else if (this.#leader !== '') named(this.#leader);
   }

@@ -56,7 +56,7 @@ export interface LinkResult {
 /** Extracts the status from the response to a `status` request. */
 export function statusIn({ response }: LinkResult): StatusReport {
   if (response.type === 'status') return response.status;
-  throw new HoldfastError('internal', `a status was answered with ${response.type}`);
+  throw new HoldfastError('internal', `unexpected response to a status request: ${response.type}`);
 }
 
 /**

@@ -118,7 +118,10 @@ export class MemberCalls {
     const member = members.find((one) => one.id === id);
     if (member === undefined) {
       const names = members.map((one) => one.id).join(', ');
-      throw new HoldfastError('invalid-argument', `${id} is no member: there are ${names}`);
+      throw new HoldfastError(
+        'invalid-argument',
+        `${id} is not a member; the members are ${names}`,
+      );
     }
     const known = this.#links.get(id);
     if (known !== undefined) return known;

@@ -103,7 +103,7 @@ export class NodeLink {
   #opened({ address, nodeId, isTemporary }: NodeLinkOptions): void {
     const connection = this.#connection;
     if (nodeId !== undefined && connection.nodeId !== nodeId) {
-      connection.close(`${address} should be ${nodeId}, but ${connection.nodeId} answers there`);
+      connection.close(`${address} should be ${nodeId}, but ${connection.nodeId} responded there`);
       return;
     }
     for (const exchange of this.#takeWaiting()) connection.send(exchange);
@@ -124,7 +124,7 @@ export class NodeLink {
     onNoResponse: () => undefined,
     expired: (call) => {
       const within = `${Math.ceil(call.call.timeoutMs)} ms`;
-      call.fail(new HoldfastError('timeout', `no answer within ${within}`));
+      call.fail(new HoldfastError('timeout', `no response within ${within}`));
     },
     settled: (call) => {
       this.#deadlines.delete(call);

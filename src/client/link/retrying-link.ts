@@ -213,7 +213,7 @@ export class RetryingLink implements Link {
     if (call.request.type === 'leaderQuery') return undefined;
     const limit = `maxInFlight of ${this.#options.maxInFlight} calls`;
     const fields = limitFields('maxInFlight', this.#options.maxInFlight);
-    return new HoldfastError('overloaded', `${limit} reached: wait for some to be answered`, {
+    return new HoldfastError('overloaded', `${limit} reached: wait for some to complete`, {
       fields,
     });
   }
@@ -290,10 +290,7 @@ export class RetryingLink implements Link {
   #restored(clusterId: string): void {
     this.#connector.level = 0;
     const news = `the cluster was restored from a backup, as ${clusterId}`;
-    const error = new HoldfastError(
-      'connection-lost',
-      `${news}: it may or may not have this write`,
-    );
+    const error = new HoldfastError('connection-lost', `${news}: it may not include this write`);
     for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
     this.#renewalLink?.close();
     for (const listener of this.#restoreListeners) listener();
@@ -392,11 +389,15 @@ export class RetryingLink implements Link {
     }
     const rejection = call.lastRejection;
     if (rejection === undefined) {
-      return new HoldfastError('timeout', `no answer ${within}`);
+      return new HoldfastError('timeout', `no response ${within}`);
     }
     const code = finalCode(rejection);
     const options = { cause: rejection, fields: rejection.fields };
-    return new HoldfastError(code, `not served ${within}: ${rejection.message}`, options);
+    return new HoldfastError(
+      code,
+      `the request was not served ${within}: ${rejection.message}`,
+      options,
+    );
   }
 }
 

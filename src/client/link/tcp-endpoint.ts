@@ -131,7 +131,7 @@ class TcpEndpoint implements Channel {
     } else if (frameRequest(frames, request, this.#version) === 0) {
       const limit = maxFrameBytesIn(this.#version);
       const message =
-        `the request, with key and value, is over ${limit} bytes, which no message may exceed: ` +
+        `the request, with key and value, exceeds the maximum message size of ${limit} bytes: ` +
         'store large data elsewhere (`holdfast limits list` shows maxValueBytes)';
       this.#reject(request, 'too-large', message);
     }
@@ -186,8 +186,8 @@ class TcpEndpoint implements Channel {
   #tlsHint(): string {
     const tlsQuestion =
       this.#options.tls === undefined
-        ? 'speaks TLS? Then this client needs certificates, too;'
-        : 'does not speak TLS?';
+        ? 'uses TLS? Then this client needs certificates, too;'
+        : 'does not use TLS?';
     const crowded = 'a node with too many new clients at once, or without free file descriptors?';
     return ` (a port that ${tlsQuestion} ${crowded})`;
   }
@@ -207,7 +207,7 @@ class TcpEndpoint implements Channel {
       welcome = decodeClientWelcome(payload, version);
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
-      this.#end(`unreadable welcome: ${error.message}`);
+      this.#end(`malformed handshake response: ${error.message}`);
       return;
     }
     const rejection = this.#options.pin?.check(welcome);
@@ -235,7 +235,7 @@ class TcpEndpoint implements Channel {
     if (this.#closed) return;
     if (frame.kind === FrameKind.ping || frame.kind === FrameKind.pong) return;
     if (frame.kind !== RESPONSE_FRAME) {
-      throw new WireError('unexpected-frame', `frame of kind ${frame.kind} from a node`);
+      throw new WireError('unexpected-frame', `unexpected frame of kind ${frame.kind} from a node`);
     }
     const response = decodeResponse(frame.head);
     if (this.#unbound !== undefined) this.#bindBy(response, this.#unbound);
@@ -254,7 +254,8 @@ class TcpEndpoint implements Channel {
     pin.check(welcome, binds);
     if (!pin.isBound) return;
     this.#unbound = undefined;
-    if (pin.clusterId !== welcome.clusterId) this.#end('the client uses another cluster by now');
+    if (pin.clusterId !== welcome.clusterId)
+      this.#end('the client has switched to another cluster');
   }
 
   #end(reason: string, code?: RejectionCode): void {

@@ -175,7 +175,7 @@ class LeadershipHandle implements Leadership {
       .commit({ ...options, session });
     if (!succeeded) {
       const why = `the lock with token ${this.token} is gone`;
-      const message = `'${this.name}' is no longer led by this session: ${why}`;
+      const message = `this session is no longer the leader of '${this.name}': ${why}`;
       this.#lost(new HoldfastError('not-held', message));
     }
     this.#proclaimedAt = revision;
@@ -201,7 +201,7 @@ class LeadershipHandle implements Leadership {
     this.#locks.leaderships.delete(this);
     this.#lock.endWatch();
     this.#controller.abort(
-      new HoldfastError('not-held', `'${this.name}' is no longer led by this session`),
+      new HoldfastError('not-held', `this session is no longer the leader of '${this.name}'`),
     );
   }
 
@@ -278,7 +278,7 @@ class LeadershipHandle implements Leadership {
     if (!this.signal.aborted) return;
     const cause: unknown = this.signal.reason;
     const known = cause instanceof HoldfastError ? cause : undefined;
-    const message = known?.message ?? `'${this.name}' is no longer led by this session`;
+    const message = known?.message ?? `this session is no longer the leader of '${this.name}'`;
     throw new HoldfastError(known?.code ?? 'not-held', message, { outcome, cause });
   }
 }

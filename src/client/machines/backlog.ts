@@ -100,7 +100,7 @@ export class Backlog<C, E> implements BacklogCalls<C, E> {
   ): Promise<number> {
     const ids: unknown = typeof given === 'string' ? [given] : given;
     if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string')) {
-      throw new HoldfastError('invalid-argument', 'give the id of a dead letter, or a list of ids');
+      throw new HoldfastError('invalid-argument', 'pass the id of a dead letter, or a list of ids');
     }
     let found = 0;
     for (let at = 0; at < ids.length; at += MAX_BATCH) {

@@ -16,7 +16,7 @@ export async function dropMachine(
   options: CallOptions | undefined,
 ): Promise<void> {
   if (typeof name !== 'string') {
-    const text = `a state machine is dropped by its name, not by ${typeof name}`;
+    const text = `dropMachine takes the name of a state machine, not ${typeof name}`;
     throw new HoldfastError('invalid-argument', text);
   }
   const command = { type: 'dropMachine', machine: utf8ToByteString(name) } as const;

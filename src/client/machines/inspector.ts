@@ -138,7 +138,9 @@ export class MachineInspector {
       return await this.#ask(QueryKind.decode, undefined);
     } catch (cause) {
       if (!isInvalid(cause)) throw cause;
-      const text = 'the node cannot show or encode for its machines: that needs release 0.4.0';
+      const text =
+        'the node cannot inspect state machines or encode their commands: upgrade it to ' +
+        'release 0.4.0';
       throw new HoldfastError('wrong-version', text, { cause });
     }
   }

@@ -79,5 +79,5 @@ function eventsIn({ value }: KeyRecord): readonly unknown[] {
   } catch {
     // Invalid JSON is reported by the throw below.
   }
-  throw new MalformedBytesError('events of a state machine that are no list');
+  throw new MalformedBytesError('malformed response: the events of a state machine are not a list');
 }

@@ -68,7 +68,8 @@ export class MapAccess {
   ): Promise<KeyRecord> {
     const command = { type: 'mapPut', ...this.ref, key, value } as const;
     const { record } = resultOf(await this.#propose(command, options, needsSession), 'key').view;
-    if (record === undefined) throw new HoldfastError('internal', 'a put left no record');
+    if (record === undefined)
+      throw new HoldfastError('internal', 'unexpected response: the put returned no record');
     return record;
   }
 

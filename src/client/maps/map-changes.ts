@@ -91,13 +91,13 @@ export function encodeMapName(name: string): ByteString {
     if (encoded.length <= MAX_NAME_BYTES) return encoded;
   }
   const rule = `text of 1 to ${MAX_NAME_BYTES} bytes without a zero byte`;
-  throw new HoldfastError('invalid-argument', `a map's name is ${rule}, not ${shown(name)}`);
+  throw new HoldfastError('invalid-argument', `a map's name must be ${rule}, not ${shown(name)}`);
 }
 
 /** @throws HoldfastError `invalid-key` for a key that is not text */
 export function encodeMapKey(key: string): ByteString {
   if (typeof key === 'string') return encodeKey(key);
-  throw new HoldfastError('invalid-key', `a key of a map is text, not ${shown(key)}`);
+  throw new HoldfastError('invalid-key', `a map key must be a string, not ${shown(key)}`);
 }
 
 function shown(value: unknown): string {

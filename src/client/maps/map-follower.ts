@@ -86,5 +86,5 @@ function closedHere(): HoldfastError {
 
 function internal(cause: unknown): HoldfastError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  return new HoldfastError('internal', `a map could not be followed: ${why}`, { cause });
+  return new HoldfastError('internal', `cannot watch the map for changes: ${why}`, { cause });
 }

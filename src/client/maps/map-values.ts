@@ -93,7 +93,7 @@ export class MapValues<Out, In> {
   #check(value: unknown): Decoded<Out> {
     try {
       if (this.#validate !== undefined && unawaited('`validate`', this.#validate(value)) !== true) {
-        return issue('the validate function of the map refuses it', undefined);
+        return issue('the validate function of the map rejects it', undefined);
       }
       if (this.#schema === undefined) return { type: 'value', value: value as Out };
       return parseWith(this.#schema, value) as Decoded<Out>;
@@ -105,7 +105,7 @@ export class MapValues<Out, In> {
 
 function copyOf(encoded: unknown): Uint8Array {
   if (isBytes(encoded)) return new Uint8Array(encoded);
-  throw new HoldfastError('invalid-value', 'the codec must make a Uint8Array of a value');
+  throw new HoldfastError('invalid-value', 'the codec must encode a value as a Uint8Array');
 }
 
 function invalid(cause: unknown): Extract<Decoded<never>, { type: 'invalid' }> {

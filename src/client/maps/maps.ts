@@ -221,6 +221,9 @@ function checkSameSettings(name: string, has: Settings, wanted: Settings): void 
       typeof there === 'boolean' && typeof asked === 'boolean'
         ? `${setting} ${there}, not ${asked}`
         : `another ${setting}: open it once and share it`;
-    throw new HoldfastError('map-conflict', `map '${name}' is open here with ${values}`);
+    throw new HoldfastError(
+      'map-conflict',
+      `map '${name}' is already open in this client with ${values}`,
+    );
   }
 }

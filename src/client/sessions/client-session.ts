@@ -200,7 +200,9 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
    */
   gone(): void {
     if (this.hasLockDelay && !this.#hasEnded) this.#clock.leaveToCluster(this.id);
-    const why = this.#trapsExits ? '' : ', or ended by an exit notice, which it does not trap';
+    const why = this.#trapsExits
+      ? ''
+      : ', or a table entry linked to it was removed (see trapExits)';
     const message = `session ${this.id} was closed on the cluster${why}`;
     this.#lose(new HoldfastError('session-expired', message));
     this.#clock.endedOnCluster(this.id);
@@ -228,7 +230,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   /** Ends the session locally and stops renewing it. On the cluster it expires after its TTL. */
   abandon(): void {
-    const message = `session ${this.id} was closed here`;
+    const message = `session ${this.id} was closed by this client`;
     this.#lose(new HoldfastError('session-expired', message));
   }
 

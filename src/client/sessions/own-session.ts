@@ -40,7 +40,7 @@ export class OwnSession {
     const leftMs = deadline.deadlineMs - this.#environment.now();
     const end = new WaitEnd()
       .onAbortOf(deadline.signal, () => new HoldfastError('aborted', 'aborted by its signal'))
-      .after(leftMs, this.#environment, () => new HoldfastError('timeout', 'no session in time'));
+      .after(leftMs, this.#environment, () => new HoldfastError('timeout', 'timed out'));
     try {
       return await this.#acquire(end);
     } finally {
@@ -113,7 +113,7 @@ function openingError(error: unknown, end: WaitEnd): HoldfastError {
   if (error === end.error) return error;
   const { code, message, leader, fields } = error;
   // The new error has the outcome `not-applied`: even if a session was opened, no write was sent.
-  const text = code === 'closed' ? message : `no session to write with: ${message}`;
+  const text = code === 'closed' ? message : `cannot open a session for the write: ${message}`;
   const options = { cause: error, fields, ...(leader === undefined ? {} : { leader }) };
   return new HoldfastError(code, text, options);
 }

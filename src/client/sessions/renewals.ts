@@ -122,7 +122,7 @@ export async function renewLeases(
   const ttlMs = result.type === 'keepAlive' ? result.ttlMs : [];
   if (ttlMs.length !== sessions.length) {
     const counts = `${ttlMs.length} of ${sessions.length} sessions`;
-    throw new HoldfastError('internal', `a renewal was answered for ${counts}`);
+    throw new HoldfastError('internal', `the response to a renewal covers ${counts}`);
   }
   return { areOpen: ttlMs.map((ms) => ms > 0), sentAtMs };
 }
@@ -156,7 +156,7 @@ async function askLeader(
     signal: deadline.signal,
   });
   if (response.type !== 'ok') {
-    throw new HoldfastError('internal', `a lease query was answered with ${response.type}`);
+    throw new HoldfastError('internal', `unexpected response to a lease query: ${response.type}`);
   }
   return { result: readResponse(decodeLeaseResponse, response.payload), sentAtMs };
 }

@@ -342,7 +342,7 @@ export class NoticeConsumers {
       const other = this.#streams.get(session);
       if (other === undefined) break;
       if (!other.ended) {
-        const message = `session ${session} already has a consumer of its notices here`;
+        const message = `session ${session} already has a consumer of its notices in this client`;
         throw new HoldfastError('invalid-argument', message);
       }
       await end.race(other.left);

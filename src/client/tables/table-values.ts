@@ -19,7 +19,7 @@ import type { Connection, ConnectionRef } from '../api/tables.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
-const NAME_RULE = `a table's name has 1 to ${MAX_NAME_BYTES} bytes, none of them zero`;
+const NAME_RULE = `a table's name must have 1 to ${MAX_NAME_BYTES} bytes, none of them zero`;
 
 /** @throws HoldfastError `invalid-key` for an invalid name */
 export function encodeTableName(name: Key): ByteString {
@@ -33,7 +33,7 @@ export function encodeTableName(name: Key): ByteString {
 export function checkEdgeType(type: EdgeType): EdgeType {
   const known = EDGE_TYPES.find((one) => one === type);
   if (known !== undefined) return known;
-  const message = `an edge's type is ${EDGE_TYPES.join(', ')}, not '${type}'`;
+  const message = `an edge's type must be ${EDGE_TYPES.join(', ')}, not '${type}'`;
   throw new HoldfastError('invalid-argument', message);
 }
 

@@ -147,7 +147,8 @@ export class TableHandle implements Table {
       return { type: 'tableConnect', ...fixed, peer: id };
     });
     const [id] = resultOf(result, 'connections').connections;
-    if (id === undefined) throw new HoldfastError('internal', 'a new edge has no id');
+    if (id === undefined)
+      throw new HoldfastError('internal', 'unexpected response: the new link or monitor has no id');
     return this.#connection(id, fixed.key, { edge: fixed.edge, peer: session });
   }
 
@@ -228,7 +229,7 @@ export class TableHandle implements Table {
   #refOf(connection: ConnectionRef): { readonly session: SessionId; readonly id: ConnectionId } {
     const table = (connection as Partial<Connection>).table;
     if (table !== undefined && table !== this.name) {
-      const message = `connection ${connection.id} is one of table '${table}', not '${this.name}'`;
+      const message = `connection ${connection.id} belongs to table '${table}', not '${this.name}'`;
       throw new HoldfastError('invalid-argument', message);
     }
     const id = wholeNumber(connection.id, "the connection's id") as ConnectionId;

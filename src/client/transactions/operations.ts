@@ -40,7 +40,10 @@ function resultAs<Type extends TxnOpResult['type']>(
   type: Type,
 ): Extract<TxnOpResult, { readonly type: Type }> {
   if (isOfType(result, type)) return result;
-  throw new HoldfastError('internal', `an operation's result is ${result.type}, not ${type}`);
+  throw new HoldfastError(
+    'internal',
+    `unexpected result of an operation: ${result.type}, not ${type}`,
+  );
 }
 
 function isOfType<Type extends TxnOpResult['type']>(
@@ -52,7 +55,10 @@ function isOfType<Type extends TxnOpResult['type']>(
 
 function viewIn(result: TxnOpResult): KeyView {
   if ('view' in result) return result.view;
-  throw new HoldfastError('internal', `an operation's result is ${result.type}, without a key`);
+  throw new HoldfastError(
+    'internal',
+    `unexpected result of an operation: ${result.type}, without a key`,
+  );
 }
 
 function readPut(result: TxnOpResult): RegistryRecord {

@@ -184,5 +184,5 @@ function isTooDeep({ success, failure }: TxnCommand, levels = MAX_TXN_DEPTH): bo
 function tooDeep(): HoldfastError {
   const rule = `${MAX_TXN_DEPTH} is the most that the limit maxTxnDepth can allow`;
   const text = `transactions nested more than ${MAX_TXN_DEPTH} deep: ${rule}`;
-  return new HoldfastError('too-large', `${text}; send the inner ones by themselves`);
+  return new HoldfastError('too-large', `${text}; send the inner ones separately`);
 }

@@ -38,7 +38,7 @@ export function consistencyOf(options: ReadOptions): Consistency {
   if (consistency === 'linearizable' || consistency === 'lease' || consistency === 'local') {
     return consistency;
   }
-  const message = `consistency is '${String(consistency)}': linearizable, lease or local`;
+  const message = `consistency is '${String(consistency)}': use linearizable, lease or local`;
   throw new HoldfastError('invalid-argument', message);
 }
 

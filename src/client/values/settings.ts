@@ -67,62 +67,62 @@ function duration(what: string, defaultMs: number, parse = parseDuration): z.Zod
 
 const registryFields = {
   name: z
-    .string('name is text')
-    .max(MAX_NAME_CHARS, `name has at most ${MAX_NAME_CHARS} characters`)
+    .string('name must be a string')
+    .max(MAX_NAME_CHARS, `name must have at most ${MAX_NAME_CHARS} characters`)
     .default(''),
   requestTimeout: duration('requestTimeout', 5_000),
   defaultTtl: duration('defaultTtl', 0, readTtl),
   sessionTtl: duration('sessionTtl', 15_000, (ttl, what) => readTtl(ttl, what, parseDuration)),
-  exactlyOnce: z.boolean('exactlyOnce is true or false').default(true),
+  exactlyOnce: z.boolean('exactlyOnce must be true or false').default(true),
   maxInFlight: z
-    .int('maxInFlight is a whole number')
-    .min(1, 'maxInFlight is at least 1')
+    .int('maxInFlight must be a whole number')
+    .min(1, 'maxInFlight must be at least 1')
     .default(10_000),
 };
 const pem = z.union([z.string(), z.custom<Uint8Array>(isBytes)]).optional();
 
 const passwordSchema = z.custom<LoginOptions['password']>(
   (password) => typeof password === 'function' || (typeof password === 'string' && password !== ''),
-  'password is text that is not empty, or a function that returns it',
+  'password must be a non-empty string, or a function that returns it',
 );
 
 const registrySchema = optionsSchema(registryFields);
 const connectFields = {
   ...registryFields,
   endpoints: z
-    .array(addressSchema, 'endpoints is a list of host:port')
-    .min(1, 'endpoints names at least one node')
-    .refine((list) => new Set(list).size === list.length, 'endpoints names a node twice')
+    .array(addressSchema, 'endpoints must be a list of host:port')
+    .min(1, 'endpoints must list at least one node')
+    .refine((list) => new Set(list).size === list.length, 'endpoints lists a node twice')
     .optional(),
   discover: z.unknown().optional(),
-  clusterName: z.string('clusterName is text').default(''),
-  clusterId: z.string('clusterId is text').default(''),
+  clusterName: z.string('clusterName must be a string').default(''),
+  clusterId: z.string('clusterId must be a string').default(''),
   tls: optionsSchema({ ca: pem, cert: pem, key: pem, serverName: serverNameSchema.optional() })
     .refine(
       ({ cert, key }) => (cert === undefined) === (key === undefined),
-      'tls.cert and tls.key go together',
+      'tls.cert and tls.key must be given together',
     )
     .optional(),
   user: z
-    .string('user is text')
-    .min(1, 'user is a name, which is not empty')
-    .max(MAX_LOGIN_NAME_CHARS, `user has at most ${MAX_LOGIN_NAME_CHARS} characters`)
+    .string('user must be a string')
+    .min(1, 'user must not be empty')
+    .max(MAX_LOGIN_NAME_CHARS, `user must have at most ${MAX_LOGIN_NAME_CHARS} characters`)
     .optional(),
   password: passwordSchema.optional(),
-  token: z.string('token is text').optional(),
+  token: z.string('token must be a string').optional(),
 };
 const connectSchema = optionsSchema(connectFields)
   .refine(
     ({ endpoints, discover }) => endpoints !== undefined || discover !== undefined,
-    'endpoints is a list of host:port; or give discover',
+    'endpoints must be a list of host:port; or give discover',
   )
   .refine(
     ({ user, password }) => (user === undefined) === (password === undefined),
-    'user and password go together',
+    'user and password must be given together',
   )
   .refine(
     ({ user, token }) => user === undefined || token === undefined,
-    'there is a token or a user with a password, not both',
+    'give either a token or a user with a password, not both',
   );
 
 /** @throws HoldfastError `invalid-argument` that lists every violated rule. */

@@ -89,9 +89,9 @@ function describeKey(key: ByteString): string {
     case 'skipped':
       return `skipped entry ${name}`;
     case 'machines':
-      return 'the state machines in force';
+      return 'the active state machines';
     case 'rights':
-      return 'users, roles and logins';
+      return 'users, roles and credentials';
     case 'treeLock':
       return 'the lock of the hash trees';
     default:

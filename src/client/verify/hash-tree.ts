@@ -233,7 +233,7 @@ export class ClientHashTree implements HashTree {
 
 function encodePath(path: readonly Key[]): ByteString[] {
   if (Array.isArray(path) && path.length <= 2) return path.map((name) => encodePrefix(name));
-  const rule = 'a path is [], [prefix] or [prefix, subPrefix]';
+  const rule = 'a path must be [], [prefix] or [prefix, subPrefix]';
   throw new HoldfastError('invalid-argument', `path is ${JSON.stringify(path)}: ${rule}`);
 }
 
@@ -252,5 +252,5 @@ function rejectionOf(result: CommandResult): Exclude<TreeReleased, { readonly ty
 }
 
 function unexpected(what: string): HoldfastError {
-  return new HoldfastError('internal', `a call of a hash tree was answered with ${what}`);
+  return new HoldfastError('internal', `unexpected response to a hash tree request: ${what}`);
 }

@@ -116,7 +116,10 @@ export class Verify {
         if (round === 0 || !(error instanceof HoldfastError) || error.code !== 'timeout')
           throw error;
       }
-      this.#throwIfOver('the trees are locked by another session all the time', 'locked');
+      this.#throwIfOver(
+        'another session keeps the hash trees locked: wait for its verification to end',
+        'locked',
+      );
       await this.#pause(round, deadline.signal);
     }
   }
@@ -148,7 +151,7 @@ export class Verify {
   ): Promise<readonly Reading[]> {
     if (readings.every(({ type }) => type !== 'unlocked')) return readings;
     if (await this.#holds(session, point)) return readings;
-    const note = 'the lock of the trees was lost before it could be compared';
+    const note = 'the lock on the hash trees was lost before the comparison: try again';
     return readings.map((one) => {
       return one.type === 'unlocked' ? { member: one.member, type: 'behind', note } : one;
     });
@@ -211,13 +214,17 @@ export class Verify {
           return { type: 'read', root, revision, keys, ...(unserved.length > 0 && { unserved }) };
         }
       }
-      attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
+      attempts.note = `it has applied index ${applied}, but the comparison is at ${point.index}`;
       if (applied < point.index || reply.type === 'ongoing_update') return undefined;
       if (++attempts.unbuilt < MAX_UNBUILT) return undefined;
       // A correct replica begins to hash when it applies the command that locks the trees. This
       // replica has not, so it must have rejected the command, and its state differs.
-      if (reply.type === 'ok') return { type: 'unlocked', note: 'its tree did not take the lock' };
-      return { type: 'behind', note: 'it has no tree for this index: history was not kept' };
+      if (reply.type === 'ok')
+        return { type: 'unlocked', note: 'its hash tree could not be locked' };
+      return {
+        type: 'behind',
+        note: 'it has no hash tree for this index: its history was compacted',
+      };
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       this.#throwIfAborted();
@@ -265,7 +272,7 @@ export class Verify {
     } catch (error) {
       this.#throwIfAborted();
       if (!(error instanceof HoldfastError)) throw error;
-      return { ...member, note: `its differences could not be named: ${error.message}` };
+      return { ...member, note: `its differences could not be listed: ${error.message}` };
     }
   }
 

@@ -54,17 +54,17 @@ function watchRange({ key, prefix, start, end }: WatchOptions): Omit<WatchSubjec
     const first = start === undefined ? FIRST_CLIENT_KEY : encodeKey(start, 'start');
     const before = end === undefined ? undefined : encodeKey(end, 'end');
     if (before === undefined || before > first) return { start: first, end: before };
-    throw invalid('a watch ends after it starts: its end must be after its start, in byte order');
+    throw invalid('the end of a watch range must be after its start, in byte order');
   }
   return prefixRange(prefix);
 }
 
 function watchFilter({ events, causes, previous }: WatchOptions): WatchFilter {
   if (events !== undefined && events !== 'put' && events !== 'delete') {
-    throw invalid(`events is '${String(events)}': put or delete, or nothing for both`);
+    throw invalid(`events is '${String(events)}': use put or delete, or omit it for both`);
   }
   if (causes !== undefined && !(Array.isArray(causes) && causes.length > 0)) {
-    throw invalid('causes is a list of at least one cause');
+    throw invalid('causes must be a list of at least one cause');
   }
   for (const cause of causes ?? []) {
     if (Object.hasOwn(CAUSES, cause)) continue;

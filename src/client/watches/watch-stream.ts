@@ -141,7 +141,9 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       case 'leader':
       case 'backupStarted':
       case 'backupChunk':
-        this.#finish(new HoldfastError('internal', `a watch was answered with ${response.type}`));
+        this.#finish(
+          new HoldfastError('internal', `unexpected response to a watch request: ${response.type}`),
+        );
         return;
       default:
         unreachable(response);

@@ -64,27 +64,30 @@ export interface ResolvedDiscovery {
 const ANY_ADDRESS = 'replica.invalid:1';
 const MAX_ZONE_CHARS = 255;
 const CREATE_RULE =
-  'create is true, false, or the Date until which a new cluster may be bootstrapped, also as ' +
-  "text such as 'false' or '2030-01-31T18:00Z'. With true, a service that has lost all its " +
-  'stores begins empty';
+  'create must be true, false, or the Date until which a new cluster may be bootstrapped, also ' +
+  "as text such as 'false' or '2030-01-31T18:00Z'. With true, a service that has lost all its " +
+  'stores starts empty';
 
-const ownAddress = addressSchema.refine((one) => !/:0+$/.test(one), 'nobody can discover port 0');
+const ownAddress = addressSchema.refine(
+  (one) => !/:0+$/.test(one),
+  'port 0 cannot be discovered: choose a fixed port',
+);
 const schema = z.object({
   create: z.preprocess(
     (given) => (typeof given === 'string' ? parseCreate(given) : given),
     z.union([z.boolean(), z.date()], CREATE_RULE),
   ),
-  voters: z.literal([1, 3, 5, 7], 'voters is 3 or 5; 1 and 7 work, too').default(3),
+  voters: z.literal([1, 3, 5, 7], 'voters must be 1, 3, 5 or 7').default(3),
   zone: z
-    .string('zone is text')
-    .max(MAX_ZONE_CHARS, `zone has at most ${MAX_ZONE_CHARS} characters`)
+    .string('zone must be a string')
+    .max(MAX_ZONE_CHARS, `zone must have at most ${MAX_ZONE_CHARS} characters`)
     .default(''),
-  ephemeral: z.boolean('ephemeral is true or false').optional(),
+  ephemeral: z.boolean('ephemeral must be true or false').optional(),
   listen: ownAddress.optional(),
   advertise: ownAddress.optional(),
   restore: z
-    .string('restore is the name of a backup file')
-    .min(1, 'restore is not empty')
+    .string('restore must be the path of a backup file')
+    .min(1, 'restore must not be empty')
     .optional(),
 });
 
@@ -129,7 +132,7 @@ function fixedListOf(discover: Discover, isEphemeral: boolean): FixedList | unde
   const local = localPortsOf(discover);
   if (local === undefined) return Array.isArray(discover) ? {} : undefined;
   if (local.expected !== undefined || isEphemeral) return { expected: local.expected ?? 1 };
-  const problem = 'a free port does not show that no stopped replica has a store';
+  const problem = 'a free port may belong to a stopped replica that has data';
   const remedy = "add the number of replicas, as in 'local:7521-7529?expect=1'";
   throw new HoldfastError('invalid-argument', `discover: ${problem}: ${remedy}`);
 }

@@ -138,7 +138,8 @@ class ReplicaNode extends ClientNode {
     if (this.#listeners.tls?.ca !== undefined) return;
     const statuses = await client.status();
     if (!statuses.some(({ status }) => status?.open !== undefined)) return;
-    const rule = 'access to this cluster is closed, so its replicas need a shared certificate';
+    const rule =
+      'this cluster has authentication enabled, so its replicas need a shared certificate';
     throw new HoldfastError('configuration-mismatch', `${rule}: give all of them tls with ca`);
   }
 

@@ -15,14 +15,14 @@ export function addDrain(node: object, drain: Drain): void {
   checkDrain('the argument of onShutdown', drain);
   const drains = drainsOfNodes.get(node);
   if (drains !== undefined) return drains.add(drain);
-  const rule = 'this node takes no signals. Give Holdfast.start the option shutdown: true';
+  const rule = 'this node does not handle signals. Give Holdfast.start the option shutdown: true';
   throw new HoldfastError('invalid-argument', `onShutdown: ${rule}`);
 }
 
 /** @throws HoldfastError `invalid-argument` */
 export function checkDrain(what: string, drain: Drain): void {
   if (typeof drain === 'function') return;
-  throw new HoldfastError('invalid-argument', `${what} is a function, like () => app.close()`);
+  throw new HoldfastError('invalid-argument', `${what} must be a function, like () => app.close()`);
 }
 
 /** The drains of one node. They run side by side, so that one that hangs holds no other up. */

@@ -39,7 +39,7 @@ export function resolveShutdown(
   if (given === undefined || given === false) return undefined;
   const options = given === true ? {} : given;
   if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    throw invalid('shutdown is true, false, or an object like { drain: () => app.close() }');
+    throw invalid('shutdown must be true, false, or an object like { drain: () => app.close() }');
   }
   checkKnownOptions('shutdown', options, NAMES);
   if (!isMainThread) {
@@ -55,7 +55,7 @@ export function resolveShutdown(
 }
 
 function checkSignals(signals: unknown): void {
-  const rule = "shutdown.signals lists signals that a process can catch, like ['SIGTERM']";
+  const rule = "shutdown.signals must list signals that a process can catch, like ['SIGTERM']";
   if (!Array.isArray(signals) || signals.length === 0) throw invalid(rule);
   for (const signal of signals) {
     const isKnown = typeof signal === 'string' && Object.hasOwn(constants.signals, signal);

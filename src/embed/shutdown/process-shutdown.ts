@@ -117,7 +117,7 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
     for (const { log } of all) log.write('error', `the shutdown has not ended in ${limitMs} ms`);
     process.exit(EXIT_FAILED);
   }, limitMs);
-  for (const { log } of all) log.write('info', `the process shuts down: ${request}`);
+  for (const { log } of all) log.write('info', `the process is shutting down: ${request}`);
   // No node stops before all drains have ended, since a drain may use any of them.
   await Promise.all(all.map((one) => one.drain()));
   await Promise.all(all.map((one) => one.stop()));

@@ -172,5 +172,7 @@ export class BlockingCalls<Theirs extends Functions<Theirs>> {
 }
 
 export function threadEnded(): HoldfastError {
-  return new HoldfastError('stopped', 'the thread of the node has ended', { outcome: 'unknown' });
+  return new HoldfastError('stopped', "the node's worker thread has exited", {
+    outcome: 'unknown',
+  });
 }

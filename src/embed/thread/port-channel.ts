@@ -17,7 +17,7 @@ export function channelsOverPorts(
 ): OpenChannel {
   return (events) => {
     const { port1: port, port2 } = openPorts();
-    let reason = 'the thread of the node has ended';
+    let reason = "the node's worker thread has exited";
     const onMessage = (message: Uint8Array | string): void => {
       if (typeof message === 'string') reason = message;
       else events.response(decodeResponse(message));

@@ -75,7 +75,8 @@ export class WorkerLink {
       cancelTermination = this.#terminateAfter(this.#isServing ? ABORT_MS : 0);
     };
     const cancel = this.#timers.setTimer(SERVING_MS, () => {
-      if (!this.#isServing) this.#log.write('warn', `the thread serves no node yet. ${SERVE}`);
+      if (!this.#isServing)
+        this.#log.write('warn', `the worker thread has not started a node yet. ${SERVE}`);
     });
     addAbortListener(signal, abort);
     try {

@@ -3,7 +3,7 @@ import type { Check } from './http-node.ts';
 import { json, text, type Reply } from './reply.ts';
 import type { Call } from './route.ts';
 
-const WAITS_FOR_CLUSTER = 'it waits for its founding peers, or to be added to a cluster';
+const WAITS_FOR_CLUSTER = 'it waits for the other initial members, or to be added to a cluster';
 /** The names of the readiness checks that depend on other members. */
 const CLUSTER_CHECKS: readonly string[] = ['leader', 'log', 'machines'];
 

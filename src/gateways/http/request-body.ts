@@ -127,7 +127,8 @@ export class RequestBody implements HttpBody {
 
   #part(): BodyPart {
     const state = this.#state;
-    if (state === 'too-long') throw new HttpError(413, `a body has at most ${this.maxBytes} bytes`);
+    if (state === 'too-long')
+      throw new HttpError(413, `the request body must not exceed ${this.maxBytes} bytes`);
     if (state === 'dropped') throw new HttpError(400, 'the body is not complete');
     return { bytes: this.#buffer.subarray(0, this.#length), isLast: state === 'complete' };
   }

@@ -55,9 +55,9 @@ export function authorizeRequest(
 }
 
 export function unauthenticatedError(): HttpError {
-  const rule = 'keys, locks and sessions are shown to this machine, and to clients with a';
+  const rule = 'keys, locks and sessions are shown only to localhost, and to clients with a';
   const remedy = 'open an SSH tunnel to this port, or send a certificate';
-  return new HttpError(403, `${rule} certificate of the cluster's authority: ${remedy}`);
+  return new HttpError(403, `${rule} certificate from the cluster's CA: ${remedy}`);
 }
 
 export function spareError(): HttpError {
@@ -94,7 +94,7 @@ function checkHost({ headers }: HttpRequest, names: readonly string[]): void {
   if (isLocal || (isIP(host) !== 0 && isLoopback(host))) return;
   if (names.some((name) => plainName(name) === host)) return;
   const known = ['localhost', ...names].join(', ');
-  throw new HttpError(421, `this node is not called by the Host of this request; use ${known}`);
+  throw new HttpError(421, `the Host header does not name this node; use ${known}`);
 }
 
 /**
@@ -109,7 +109,7 @@ function checkOrigin({ headers }: HttpRequest): void {
   const site = headers['sec-fetch-site'];
   const isOwnPage = origin === undefined || hostAndPortIn(origin) === host.toLowerCase();
   if (isOwnPage && (site === undefined || site === 'same-origin' || site === 'none')) return;
-  throw new HttpError(403, 'this request was made by a page of another site');
+  throw new HttpError(403, 'cross-site requests are not allowed');
 }
 
 /** The host and port in a URL; undefined when it has none. */

@@ -72,11 +72,11 @@ export function routeOf(method: string, path: string, shown: Shown): Route {
 
 const ABSENT: Readonly<Partial<Record<Shown, string>>> = {
   programs:
-    'this node answers /livez, /readyz, /health, /version and /metrics only: its live page is ' +
+    'this node serves /livez, /readyz, /health, /version and /metrics only: its live page is ' +
     'turned off by --http-page (in a program by http.page)',
   etcd:
-    'this port answers clients of etcd only, at /v3/..., /health and /version: for probes and ' +
-    'the live page, turn on HTTP by --http (in a program by http)',
+    'this port serves etcd clients only, at /v3/..., /health and /version: for probes and the ' +
+    'live page, turn on HTTP by --http (in a program by http)',
 };
 
 function absent(path: string): string {

@@ -59,7 +59,7 @@ export class HttpApiServer implements RequestHandler {
       this.#connections.get(socket as Socket)?.failed(error);
     });
     this.#server.on('connect', ({ socket }: IncomingMessage) => {
-      this.#connections.get(socket)?.tracked.cut('protocol', 'this port is no proxy');
+      this.#connections.get(socket)?.tracked.cut('protocol', 'this port is not a proxy');
     });
   }
 
@@ -182,7 +182,8 @@ function targetOf({ url = '/', method }: HttpRequest): {
 } {
   if (url === '*' && method === 'OPTIONS') return { path: url, query: new URLSearchParams() };
   const whole = url.startsWith('/') ? `http://node${url}` : url;
-  if (!/^https?:/i.test(whole) || !URL.canParse(whole)) throw new HttpError(400, 'this is no path');
+  if (!/^https?:/i.test(whole) || !URL.canParse(whole))
+    throw new HttpError(400, 'invalid request path');
   const { pathname: path, searchParams: query } = new URL(whole);
   return { path, query };
 }

@@ -329,7 +329,8 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
 
   allow(id: number, bytes: number): void {
     if (id === 0) {
-      if (bytes === 0) throw new ConnectionError('protocol', 'a window opened by nothing');
+      if (bytes === 0)
+        throw new ConnectionError('protocol', 'WINDOW_UPDATE with an increment of 0');
       return this.outflow.allow(bytes);
     }
     if (!this.#hasBegun(id)) return;
@@ -395,7 +396,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   #late(id: number, isLast: boolean): void {
     if (!this.#hasBegun(id)) return;
     if (!this.#closedEarly.has(id))
-      throw new ConnectionError('streamClosed', `stream ${id} is over`);
+      throw new ConnectionError('streamClosed', `stream ${id} is closed`);
     if (isLast) this.#closedEarly.delete(id);
   }
 

@@ -104,7 +104,8 @@ export class FlowControl {
    */
   allow(bytes: number): void {
     this.#window += bytes;
-    if (this.#window > MAX_WINDOW) throw new ConnectionError('flowControl', 'a window too large');
+    if (this.#window > MAX_WINDOW)
+      throw new ConnectionError('flowControl', 'the flow-control window is too large');
   }
 
   /** Extends a stream's window. Returns false if it overflows. */

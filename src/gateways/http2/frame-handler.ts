@@ -102,7 +102,7 @@ export class FrameHandler {
   #readPreface(chunk: Uint8Array): number {
     const length = Math.min(chunk.length, this.#preface.length);
     if (!this.#preface.startsWith(bytesToByteString(chunk, 0, length))) {
-      throw new ConnectionError('protocol', 'no preface of HTTP/2');
+      throw new ConnectionError('protocol', 'invalid HTTP/2 connection preface');
     }
     this.#preface = this.#preface.slice(length);
     return length;
@@ -112,7 +112,7 @@ export class FrameHandler {
     const { type, stream } = this.#frames;
     if (this.#block !== undefined) return this.#continue(this.#block);
     if (!this.#hasSettings && type !== FrameType.settings) {
-      throw new ConnectionError('protocol', 'the first frame has no settings');
+      throw new ConnectionError('protocol', 'the first frame is not SETTINGS');
     }
     switch (type) {
       case FrameType.data:
@@ -136,7 +136,7 @@ export class FrameHandler {
         return this.#receiver.goAway();
       case FrameType.pushPromise:
       case FrameType.continuation:
-        throw new ConnectionError('protocol', `a frame of type ${type} that cannot be here`);
+        throw new ConnectionError('protocol', `unexpected frame of type ${type}`);
       default:
       // Unknown frames are ignored, so that later versions can add some.
     }
@@ -155,7 +155,8 @@ export class FrameHandler {
     const { flags, stream, bytes } = this.#frames;
     const [start, to] = this.#withoutPadding();
     const from = start + ((flags & Flag.priority) === 0 ? 0 : PRIORITY_BYTES);
-    if (from > to) throw new ConnectionError('frameSize', 'headers that lack their priority');
+    if (from > to)
+      throw new ConnectionError('frameSize', 'HEADERS frame too short for its priority');
     if ((flags & Flag.endHeaders) !== 0) return this.#read(stream, flags, bytes, from, to);
     this.#block = new HeaderBlock(stream, flags, this.#maxHeaderBytes);
     this.#block.add(bytes.subarray(from, to));
@@ -164,7 +165,7 @@ export class FrameHandler {
   #continue(block: HeaderBlock): void {
     const { type, flags, stream } = this.#frames;
     if (type !== FrameType.continuation || stream !== block.stream) {
-      throw new ConnectionError('protocol', 'another frame within headers');
+      throw new ConnectionError('protocol', 'expected a CONTINUATION frame');
     }
     block.add(this.#payload());
     if ((flags & Flag.endHeaders) === 0) return;
@@ -185,7 +186,7 @@ export class FrameHandler {
       this.#hasSettings = true;
       this.#receiver.settings(readInitialWindow(payload));
     } else if (payload.length > 0) {
-      throw new ConnectionError('frameSize', 'settings that say more than yes');
+      throw new ConnectionError('frameSize', 'SETTINGS acknowledgement with a payload');
     }
   }
 
@@ -204,10 +205,16 @@ export class FrameHandler {
   #checkFrame(length: number | undefined, about?: 'stream' | 'connection'): void {
     const { type, stream, start, end } = this.#frames;
     if (length !== undefined && end - start !== length) {
-      throw new ConnectionError('frameSize', `a frame of type ${type} with ${end - start} bytes`);
+      throw new ConnectionError(
+        'frameSize',
+        `frame of type ${type} with an invalid length of ${end - start} bytes`,
+      );
     }
     if (about !== undefined && (about === 'stream') !== stream > 0) {
-      throw new ConnectionError('protocol', `a frame of type ${type} on stream ${stream}`);
+      throw new ConnectionError(
+        'protocol',
+        `frame of type ${type} is not allowed on stream ${stream}`,
+      );
     }
   }
 
@@ -217,7 +224,7 @@ export class FrameHandler {
     if ((flags & Flag.padded) === 0) return [start, end];
     const to = end - (bytes[start] ?? 0);
     if (start < end && to > start) return [start + 1, to];
-    throw new ConnectionError('protocol', 'more padding than payload');
+    throw new ConnectionError('protocol', "the padding exceeds the frame's payload");
   }
 
   #payload(): Uint8Array {

@@ -91,5 +91,5 @@ export class FrameReader {
 function payloadLength(bytes: Uint8Array, at: number): number {
   const length = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!;
   if (length <= MAX_PAYLOAD_BYTES) return length;
-  throw new ConnectionError('frameSize', `a frame of ${length} bytes`);
+  throw new ConnectionError('frameSize', `a frame of ${length} bytes is too large`);
 }

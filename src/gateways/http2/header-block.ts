@@ -27,7 +27,7 @@ export class HeaderBlock {
     this.#chunks.push(new Uint8Array(chunk));
     this.#length += chunk.length;
     if (this.#length > this.#maxBytes || this.#chunks.length > MAX_CHUNKS) {
-      throw new ConnectionError('enhanceYourCalm', 'headers without end');
+      throw new ConnectionError('enhanceYourCalm', 'the header block is too long');
     }
   }
 

@@ -19,13 +19,15 @@ export function encodeSettings(settings: readonly (readonly [number, number])[])
  * @throws ConnectionError for invalid values
  */
 export function readInitialWindow(bytes: Uint8Array): number | undefined {
-  if (bytes.length % ENTRY_BYTES !== 0) throw new ConnectionError('frameSize', 'half a setting');
+  if (bytes.length % ENTRY_BYTES !== 0)
+    throw new ConnectionError('frameSize', 'truncated SETTINGS frame');
   let window: number | undefined;
   for (let at = 0; at < bytes.length; at += ENTRY_BYTES) {
     const name = bytes[at]! * 256 + bytes[at + 1]!;
     const value = readUint32(bytes, at + 2);
     if (name === Setting.initialWindow) {
-      if (value > MAX_WINDOW) throw new ConnectionError('flowControl', 'a window too large');
+      if (value > MAX_WINDOW)
+        throw new ConnectionError('flowControl', 'the flow-control window is too large');
       window = value;
     } else if (
       (name === Setting.enablePush && value > 1) ||

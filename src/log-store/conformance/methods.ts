@@ -234,7 +234,7 @@ async function keepsMetadata(rig: Rig): Promise<void> {
   assert.deepEqual(store.getMetadata(), VOTE);
   const next = { term: term(4), votedFor: undefined };
   await assertRejects('invalid-argument', store.write({ metadata: next, entries: entries(7, 7) }));
-  assert.deepEqual(store.getMetadata(), VOTE, 'refused together with its entries');
+  assert.deepEqual(store.getMetadata(), VOTE, 'rejected together with its entries');
   await store.write({ metadata: next, entries: entries(1, 1) });
   await store.close();
   const again = await rig.open(directory);
@@ -272,12 +272,12 @@ async function keepsStoresApart(rig: Rig): Promise<void> {
 export function defineMethods(define: Define, durable: boolean): void {
   define('[L1] open creates, and reports what is there when opened again', reopens);
   define('[L1] open reports all membership entries of a long log', reopensLongLog);
-  define('[L2] [LOG-12] close is idempotent, waits, and refuses what comes after it', closes);
-  define('[L3] [LOG-19] destroy refuses while open and removes what the store made', (rig) =>
+  define('[L2] [LOG-12] close is idempotent, waits, and rejects what comes after it', closes);
+  define('[L3] [LOG-19] destroy rejects while open and removes what the store made', (rig) =>
     destroys(rig, durable),
   );
   define('[L4] dump works on an empty and on a compacted log', dumps);
-  define('[L5] [LOG-4] storeEntries returns the last index and refuses gaps', storesEntries);
+  define('[L5] [LOG-4] storeEntries returns the last index and rejects gaps', storesEntries);
   define('[L6] getEntry finds what is held and nothing else', getsEntries);
   define('[L7] lastEntry and lastIndex, and after compaction the snapshot', knowsItsEnd);
   define('[L8] [LOG-8] slice is inclusive, limited in bytes, never empty', slices);

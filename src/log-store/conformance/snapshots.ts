@@ -197,10 +197,10 @@ export function defineSnapshots(define: Define): void {
   define('[LOG-13] chunks are copied before the next is asked for', reusesNoBuffer);
   define('[LOG-13] a source that throws leaves nothing', leavesNothingOfAFailure);
   define(
-    '[LOG-13] the earlier snapshot stays in force until the new one is saved',
+    '[LOG-13] the earlier snapshot stays current until the new one is saved',
     staysWithTheOldUntilSaved,
   );
   define('[LOG-14] a snapshot stays readable while it is read', keepsWhatIsRead);
-  define('[LOG-15] a snapshot older than the current one is refused', rejectsOlder);
+  define('[LOG-15] a snapshot older than the current one is rejected', rejectsOlder);
   define('[LOG-16] a log that contradicts the snapshot is discarded', discardsAConflictingLog);
 }

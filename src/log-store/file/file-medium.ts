@@ -100,7 +100,9 @@ export class FileMedium implements BlockMedium {
     // got the lock.
     const state = directoryState(this.#path, LAYOUT);
     const repaired = state === 'store' ? await this.#recover() : await this.#create(identity);
-    return state === 'unfinished' ? ['an unfinished creation was begun anew'] : repaired;
+    return state === 'unfinished'
+      ? ['an interrupted creation of the store was started again']
+      : repaired;
   }
 
   async #create(identity: Uint8Array): Promise<readonly string[]> {

@@ -74,7 +74,7 @@ async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore) {
       (await readContent(contentIn(to, copy))) === (await readContent(content()));
     if (isFilled || (isSameMember && (await isSame()))) return undefined;
     const [source, target] = [`the source (${from.kind})`, `the target (${to.kind})`];
-    if (isLater(copy, found)) return `the node has run on ${target}: keep it, not ${source}`;
+    if (isLater(copy, found)) return `the node last ran on ${target}: keep that, not ${source}`;
     if (isLater(found, copy)) return `${target} is an older copy: move it away, and repeat`;
     return 'find out on which of them the node has run last, and use or copy only that one';
   });

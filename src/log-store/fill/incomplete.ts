@@ -21,10 +21,10 @@ const MARKS: Readonly<Record<FillOperation, string>> = {
 
 const REMEDIES: Readonly<Record<FillOperation, string>> = {
   copy:
-    'copying another store into it was cut off: do it again with copyLogStore, and keep the ' +
-    'source until that has succeeded',
-  restore: 'restoring a backup into it was cut off: do it again before the start',
-  bootstrap: "a replica's bootstrap was cut off: start that replica again, or empty the store",
+    'copying another store into it was interrupted: do it again with copyLogStore, and keep ' +
+    'the source until that has succeeded',
+  restore: 'restoring a backup into it was interrupted: do it again before the start',
+  bootstrap: "a replica's bootstrap was interrupted: start that replica again, or empty the store",
 };
 
 /** The cluster id in the snapshot with which releases up to 0.4.0 marked a restore in progress. */

@@ -248,7 +248,7 @@ export class OwnerFile {
     const found = readOwnerFile(this.#path);
     if (found?.text.slice(0, -COUNT_DIGITS - 1) === this.#text) return undefined;
     if (found !== undefined) return this.#takenBy();
-    const text = `${this.#path} is gone: the files of this store were deleted or moved away`;
+    const text = `${this.#path} is missing: the files of this store were deleted or moved away`;
     return new HoldfastError('disk-failed', text);
   }
 

@@ -159,5 +159,5 @@ class Handlers<E> implements HandlerCalls<E> {
 }
 
 function notLeading(): HoldfastError {
-  return new HoldfastError('not-leader', 'this node no longer leads');
+  return new HoldfastError('not-leader', 'this node is no longer the leader');
 }

@@ -21,7 +21,7 @@ const DROPPED = 'the state machine was dropped, and its effects with it';
 /** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
   'state-full': 'The state is full: retry or discard dead letters, or give the nodes more memory',
-  'invalid-command': 'Dead letters need level 4; `holdfast level` shows the level',
+  'invalid-command': 'Dead letters need cluster level 4: see `holdfast level`',
 };
 
 type ReportFailures = (failures: readonly EffectFailure[]) => Promise<unknown>;
@@ -134,7 +134,10 @@ function warningIfRejected(report: ReportFailures, warn: (text: string) => void)
       const remedy = error instanceof HoldfastError ? REMEDIES[error.code] : undefined;
       if (remedy !== undefined && !hasWarned && failures.some(({ isLast }) => isLast)) {
         hasWarned = true;
-        warn(`effects without attempts left stay pending, and are no dead letters yet. ${remedy}`);
+        warn(
+          'effects without attempts left stay pending, and cannot become dead letters yet. ' +
+            remedy,
+        );
       }
       throw error;
     }

@@ -34,7 +34,7 @@ const handled = new WeakSet<object>();
 /** Runs `handleEffects`, but throws if this state machine instance already has a handler. */
 export async function handleOnce<E>(machine: object, parts: HandlingParts<E>): Promise<void> {
   if (handled.has(machine)) {
-    throw new HoldfastError('invalid-argument', 'this node already has a handler of effects');
+    throw new HoldfastError('invalid-argument', 'this node already has an effect handler');
   }
   handled.add(machine);
   try {

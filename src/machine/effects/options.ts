@@ -84,8 +84,8 @@ export function handlingOf<E>(
   checkKnownOptions('effects', options, NAMES);
   const { signal, concurrency = DEFAULT_CONCURRENCY, onError = handler } = options;
   const { timeout, attempts = Infinity, retryDelay } = options;
-  if (typeof handler !== 'function') reject('the handler is a function');
-  if (typeof onError !== 'function') reject('onError is a function');
+  if (typeof handler !== 'function') reject('the handler must be a function');
+  if (typeof onError !== 'function') reject('onError must be a function');
   if (signal !== undefined && typeof signal.aborted !== 'boolean') {
     reject('signal takes an AbortSignal');
   }
@@ -127,7 +127,7 @@ function defaultDelayMs(attempts: number): number {
 
 function checkCount(name: string, count: number): void {
   if (!Number.isSafeInteger(count) || count < 1) {
-    reject(`${name} ${count}: it is a whole number from 1`);
+    reject(`${name} ${count}: it must be a whole number from 1`);
   }
 }
 

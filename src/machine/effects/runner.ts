@@ -107,7 +107,7 @@ export class EffectRunner<E> {
     if (!this.#isHeld) return this.start();
     if (heldMs === HOLD_POLL_MS) {
       const why = `an earlier leader was lost while it handled effects, such as ${ids[0]}`;
-      warn(`${why}. Effects wait until the voters are complete, for ${limitMs / 1000} s at most`);
+      warn(`${why}. Effects wait until all voters are back, for ${limitMs / 1000} s at most`);
     }
     this.#later(HOLD_POLL_MS, () => this.#hold(ids, heldMs + HOLD_POLL_MS));
   }
@@ -287,7 +287,7 @@ export class EffectRunner<E> {
     } else if (!this.#hasWarned && !this.#isOver) {
       this.#hasWarned = true;
       this.#later(WARN_AGAIN_MS, () => (this.#hasWarned = false));
-      const share = `${this.#running} of at most ${settings.concurrency} handlers run`;
+      const share = `${this.#running} of at most ${settings.concurrency} handlers are running`;
       const remedy = 'Give `effects` a `timeout`, so that hung handlers cannot stop other effects';
       warn(`the handler of effect ${id} has run for ${SLOW_MS / 1000} s, and ${share}. ${remedy}`);
     }

@@ -25,7 +25,7 @@ export function firstState(create: () => object): Fields {
     throw rejection('it returned a promise: it must not be async');
   }
   if (typeof fields !== 'object' || fields === null) {
-    throw rejection('it returns an object with properties');
+    throw rejection('it must return an object with properties');
   }
   checkNoHiddenFields(fields);
   for (const [name, descriptor] of Object.entries(Object.getOwnPropertyDescriptors(fields))) {

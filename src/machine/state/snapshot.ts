@@ -185,7 +185,7 @@ export class SnapshotReader {
   }
 
   #read(line: readonly unknown[]): void {
-    if (this.#isComplete) throw corrupt('it goes on behind its end');
+    if (this.#isComplete) throw corrupt('it has trailing data');
     if (line[0] === 'end') this.#isComplete = line[1] === this.#count;
     else readLine(line, this.#target);
     this.#count += 1;
@@ -195,8 +195,8 @@ export class SnapshotReader {
     const expected = BEGINNING.subarray(this.#marked, this.#marked + chunk.length);
     if (expected.compare(chunk, 0, expected.length) !== 0) {
       const text =
-        'these data belong to another state machine, or to the registry. Start the node with the ' +
-        'code that wrote them, or on a store of its own';
+        'this data belongs to another state machine, or to the registry. Start the node with ' +
+        'the code that wrote it, or on a store of its own';
       throw new HoldfastError('configuration-mismatch', text);
     }
     this.#marked += expected.length;
@@ -208,9 +208,9 @@ function parse(text: string): readonly unknown[] {
     const line: unknown = JSON.parse(text);
     if (Array.isArray(line)) return line;
   } catch (cause) {
-    throw corrupt('a line is no JSON', cause);
+    throw corrupt('a line is not valid JSON', cause);
   }
-  throw corrupt('a line is no array');
+  throw corrupt('a line is not an array');
 }
 
 function readLine([kind, name, content]: readonly unknown[], target: SnapshotTarget): void {

@@ -20,8 +20,9 @@ export function describeResult(result: unknown): string {
     // A promise that rejects without a listener would end the process.
     Promise.resolve(result).catch(() => {});
     return (
-      '`apply` is asynchronous: it returned a promise. It has to be finished when it returns, ' +
-      'since the next command follows at once. Return the result itself, as a Uint8Array'
+      '`apply` is asynchronous: it returned a promise. It must finish before it returns, ' +
+      'because the next command is applied immediately. Return the result itself, as a ' +
+      'Uint8Array'
     );
   }
   return `\`apply\` returned ${kindOf(result)}. Return a Uint8Array, which may be empty`;
@@ -49,7 +50,7 @@ export function applyFailure(
   if (error instanceof NewerFormatError || error instanceof WrongProgramError) return error;
   const skip =
     tokens === undefined
-      ? 'a start with the log level debug names the entry to skip'
+      ? 'start with the log level debug to find the entry to skip'
       : `the last resort is --skip-entry ${tokens.join(',')} (the option skipEntries)`;
   const why = oneLine(messageOf(error), MAX_CAUSE_CHARS);
   const text =

@@ -34,10 +34,10 @@ export class CatchUp {
   get work(): string | undefined {
     if (this.restoring !== undefined) return this.restoring;
     const progress = this.#replayed;
-    if (progress !== undefined) return progressText('applies the log in its store', progress);
+    if (progress !== undefined) return progressText('is replaying its log', progress);
     if (this.#raft.isBehind) return 'has not applied everything that is committed yet';
     const isFilled = this.#raft.membership.promotable.includes(this.#runtime.id);
-    return isFilled ? 'has no vote before it holds what the others do' : undefined;
+    return isFilled ? 'cannot vote until it has caught up' : undefined;
   }
 
   /** Whether committed entries that were in the store at startup are still to be applied. */

@@ -86,7 +86,12 @@ export class MachineCalls {
     const entry = entries[0]!;
     const skipped = this.#hasParts ? undefined : this.#skips.begin(WHOLE_COMMAND);
     if (skipped !== undefined) {
-      return [new HoldfastError('invalid-command', `an operator had entry ${skipped} skipped`)];
+      return [
+        new HoldfastError(
+          'invalid-command',
+          `entry ${skipped} was skipped at an operator's request`,
+        ),
+      ];
     }
     const command = given(entry, version, this.#hasParts ? this.#skips : undefined);
     try {

@@ -173,7 +173,7 @@ export class Autopilot implements AutopilotCalls {
     for (const { id, address, role, state } of replicas) {
       const isLost = state === 'dead' || state === 'replaced';
       if (role !== 'voter' || !isLost || voters.includes(id)) continue;
-      const text = `the voter ${id} at ${address} is gone without a hand-over, so it is removed`;
+      const text = `the voter ${id} at ${address} disappeared without a hand-over, so it is removed`;
       this.#options.environment.log('warn', text);
     }
     return true;
@@ -218,7 +218,7 @@ export class Autopilot implements AutopilotCalls {
       const own = known.get(name) ?? 0;
       if (own >= version) continue;
       const has = own === 0 ? 'lacks that machine' : `has version ${own}`;
-      const remedy = 'deploy code that has it, since a version is never taken back';
+      const remedy = 'deploy code that has it, since versions cannot be rolled back';
       return `the cluster uses version ${version} of machine ${name}, and it ${has}: ${remedy}`;
     }
     return '';
@@ -240,16 +240,16 @@ export class Autopilot implements AutopilotCalls {
     if (short === undefined) return '';
     const [needs, has] = [used, budget].map((bytes) => (bytes[short] / MIB).toFixed(1));
     const remedy = 'give it more memory (--max-old-space-size) or another maxStateBytes';
-    return `the state takes ${needs} MiB, and it has ${has} MiB for that: ${remedy}`;
+    return `the state needs ${needs} MiB, but its limit is ${has} MiB: ${remedy}`;
   }
 }
 
 function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Offer): string {
   if (roster.isExcluded(id)) {
-    const remedy = 'open that port or set advertise, unless its log reports the disk';
-    return `the leader cannot reach it at ${address}, or its store fails: ${remedy}`;
+    const remedy = 'open that port or set advertise, unless its log shows a disk error';
+    return `the leader cannot reach it at ${address}, or its store is failing: ${remedy}`;
   }
   const isPlanned = replicas.some((one) => one.id === id && one.state === 'up');
   if (pending === undefined || !isPlanned) return 'the leader has not assigned its role yet';
-  return pending.length === 0 ? '' : `the data are not on ${pending.join(', ')} yet`;
+  return pending.length === 0 ? '' : `the data is not replicated to ${pending.join(', ')} yet`;
 }

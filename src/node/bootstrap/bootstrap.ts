@@ -169,7 +169,7 @@ export class Bootstrap {
     this.#known.add(id);
     const missing = this.missing();
     if (missing.length === 0) return;
-    this.#options.environment.log('info', `met ${id}, waiting for ${missing.join(', ')}`);
+    this.#options.environment.log('info', `connected to ${id}, waiting for ${missing.join(', ')}`);
   }
 
   peerLost(id: NodeId): void {
@@ -238,7 +238,7 @@ export class Bootstrap {
     try {
       await this.#options.store.storeMetadata(agreementAsVote(agreement));
     } catch (error) {
-      const text = `the founding agreement cannot be stored: ${messageOf(error)}`;
+      const text = `the bootstrap record cannot be stored: ${messageOf(error)}`;
       this.#end({
         type: 'refused',
         error: new HoldfastError('disk-failed', text, { cause: error }),
@@ -260,7 +260,7 @@ export class Bootstrap {
       seed === undefined || seed.index === EMPTY_SEED_INDEX
         ? ''
         : `, from the restored backup ${shownDigest(seed.digest)}`;
-    const how = `founded with ${record.membership.voters.join(', ')}${beginning}`;
+    const how = `bootstrapped the cluster with ${record.membership.voters.join(', ')}${beginning}`;
     this.#end({ type: 'record', record, how });
   }
 
@@ -280,10 +280,10 @@ export class Bootstrap {
     const self = memberOf(record.membership, this.#options.id);
     const how =
       self?.storeId === storeId
-        ? `founding record taken over from ${peer.id}`
+        ? `received the bootstrap record from ${peer.id}`
         : self === undefined
           ? `joining the cluster of ${peer.id}`
-          : `the cluster knows this node with another store (${self.storeId}): joining anew`;
+          : `the cluster has recorded another store for this node (${self.storeId}): rejoining`;
     this.#end({ type: 'record', record, how, from: peer });
   }
 

@@ -35,14 +35,14 @@ export function checkConfiguration(
       throw new HoldfastError('configuration-mismatch', `${text}; ${advice}`);
     }
     // A peer list that names only this node counts as no list, so it gets no warning.
-    return others.length === 0 ? [] : [`${text}; this node uses the stored ones`];
+    return others.length === 0 ? [] : [`${text}; this node uses the stored members`];
   }
   return ids.flatMap((other) => {
     const listed = peers.get(other);
     const { address } = membership.members[other]!;
     // This node's own address may differ without a warning, since it does not dial itself.
     if (other === id || listed === undefined || listed === address) return [];
-    const text = `the peer list has ${other} at ${listed}, the members know it at ${address}`;
-    return [`${text}: this node looks for it at both`];
+    const text = `the peer list has ${other} at ${listed}, but the membership has it at ${address}`;
+    return [`${text}: this node tries both addresses`];
   });
 }

@@ -92,8 +92,8 @@ export async function writeSeed(
     },
   });
   if (isFilled) return;
-  const remedy = 'give an empty one, or start its node if an earlier restore has completed it';
-  const text = `a seed is for a store without data; this one has some: ${remedy}`;
+  const remedy = 'use an empty one, or start its node if an earlier restore has completed it';
+  const text = `a restore needs an empty store, but this one has data: ${remedy}`;
   throw new HoldfastError('configuration-mismatch', text);
 }
 
@@ -113,7 +113,10 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
   const id = ids.find((one) => members[one]!.storeId === storeId);
   const [, lineage, lead] = ORIGIN.exec(origin) ?? [];
   if (lineage === undefined || id === undefined) {
-    throw new HoldfastError('corrupt-data', `the store's seed cannot be read: ${clusterId}`);
+    throw new HoldfastError(
+      'corrupt-data',
+      `the store's restore record cannot be read: ${clusterId}`,
+    );
   }
   const peers = new Map(ids.map((one) => [one, members[one]!.address]));
   const { index, time } = snapshot;
@@ -142,7 +145,9 @@ export function checkSeed(
   for (const [what, restored, started] of meant) {
     if (restored === started) continue;
     const isAlone = what === 'the peers' && seed.peers.size === 1;
-    const remedy = isAlone ? 'start it without peers' : 'start it as it was made, or make it anew';
+    const remedy = isAlone
+      ? 'start it without peers'
+      : 'start it with the options of the restore, or restore it again';
     const text =
       `this store was restored or recovered for ${what} ${restored}, but it was started for ` +
       `${started}: ${remedy}`;

@@ -45,11 +45,11 @@ export function describeDifference(
   if (peersHere !== peersThere) {
     return (
       `${here.id} was started with the peers ${peersHere}, ${there.id} with ${peersThere}: ` +
-      'start all founding members with the same list'
+      'start all initial members with the same list'
     );
   }
   return (
-    `${here.id} begins with ${describeSeed(seedHere)}, ${there.id} with ` +
+    `${here.id} starts from ${describeSeed(seedHere)}, ${there.id} from ` +
     `${describeSeed(seedThere)}: restore the same backup in the same way on all, or on none`
   );
 }

@@ -110,8 +110,7 @@ function writeError(writer: ByteWriter, error: HoldfastError): void {
 }
 
 function readError(reader: ByteReader, tag: number): HoldfastError {
-  if (tag > ResultTag.errorWithFields)
-    throw new MalformedBytesError(`no answer has the tag ${tag}`);
+  if (tag > ResultTag.errorWithFields) throw new MalformedBytesError(`unknown response tag ${tag}`);
   const code = reader.text() as ErrorCode;
   const message = reader.text();
   const outcome = reader.boolean() ? 'unknown' : 'not-applied';

@@ -172,7 +172,7 @@ export class ForwardReceiver {
     this.#respond(request, {
       type: 'error',
       code: 'not-leader',
-      message: `${this.#runtime.id} does not lead in the term of the request`,
+      message: `${this.#runtime.id} is not the leader in the term of the request`,
       outcome,
       leader,
     });

@@ -201,7 +201,7 @@ export class ForwardSender {
       // the results of the calls that it appended.
       if (outstanding.remaining > 0 && !this.#options.isSilent(to)) continue;
       this.#remove(requestId, outstanding);
-      const text = `the leader ${to} fell silent, and was replaced before its response came`;
+      const text = `the leader ${to} was unresponsive, and was replaced before it responded`;
       this.#settleAll(outstanding, failure('not-leader', text, { outcome: 'unknown' }));
     }
   }
@@ -253,7 +253,7 @@ export class ForwardSender {
   /** Retries queries, which change nothing, and fails other calls with the outcome `unknown`. */
   #retryOrFail(outstanding: Outstanding, why: string): void {
     if (outstanding.kind === 'leaderQuery') return this.#retry(outstanding);
-    const text = `${why} before its answer came`;
+    const text = `${why} before its response arrived`;
     this.#settleAll(outstanding, failure('connection-lost', text, { outcome: 'unknown' }));
   }
 
@@ -270,7 +270,7 @@ export class ForwardSender {
     try {
       return decodeResults(payload);
     } catch (error) {
-      const text = `an answer to forwarded work from ${from} is damaged: ${messageOf(error)}`;
+      const text = `a response to a forwarded request from ${from} is damaged: ${messageOf(error)}`;
       this.#runtime.environment.log('warn', text);
       return [];
     }

@@ -152,7 +152,7 @@ export class LeaderQueue {
     const { leader } = this.#raft;
     const result = failure(
       'not-leader',
-      'this node no longer leads',
+      'this node is no longer the leader',
       leader === undefined ? {} : { leader },
     );
     for (const waiter of this.#takeAll()) {

@@ -193,7 +193,7 @@ export class LeaderSideRunner implements LeaderService {
   lead(waiters: Waiter[]): Waiter[] {
     const { side, reads } = this.#options;
     if (side === undefined) {
-      const text = 'this state machine has no leader-only side';
+      const text = 'this state machine does not define `leaderSide`';
       settleAll(waiters, failure('invalid-argument', text));
       return [];
     }
@@ -223,7 +223,7 @@ export class LeaderSideRunner implements LeaderService {
     this.#options.retry(waiters.filter(({ batch }) => batch === undefined));
     settleAll(
       waiters.filter(({ batch }) => batch !== undefined),
-      failure('not-leader', 'this node no longer leads'),
+      failure('not-leader', 'this node is no longer the leader'),
     );
   }
 }

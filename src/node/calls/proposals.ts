@@ -171,7 +171,11 @@ export class Proposals {
    * A snapshot replaced the log up to `index`, so the outcome of commands up to there is unknown.
    */
   skippedThrough(index: LogIndex): void {
-    const result = failure('not-leader', 'a snapshot overtook the command', { outcome: 'unknown' });
+    const result = failure(
+      'not-leader',
+      "a snapshot was installed before the command's result was known",
+      { outcome: 'unknown' },
+    );
     for (const run of this.#runs) {
       this.#clock.passed(run.takenAt, undefined);
       while (run.resolved < run.waiters.length && run.firstIndex + run.resolved <= index) {
@@ -232,7 +236,7 @@ export class Proposals {
 
   #superseded(): CallResult {
     const { leader } = this.#raft;
-    const message = `${this.#runtime.id} lost leadership; another entry took the command's place`;
+    const message = `${this.#runtime.id} lost leadership; the command's log entry was overwritten`;
     return failure('not-leader', message, leader === undefined ? {} : { leader });
   }
 

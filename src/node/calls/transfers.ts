@@ -31,8 +31,8 @@ export class Transfers implements LeaderService {
       return this.#unavailable('not-applied');
     }
     const responds = this.#raft.status().progress[busy]?.recentlyActive === true;
-    const what = responds ? 'still applies its log' : 'does not answer this leader';
-    const text = `${busy} ${what}: hand over once its status shows it ready`;
+    const what = responds ? 'is still applying its log' : 'does not respond to this leader';
+    const text = `${busy} ${what}: transfer leadership once its status shows it ready`;
     return failure('timeout', text);
   }
 
@@ -80,7 +80,7 @@ export class Transfers implements LeaderService {
     this.#pending = [];
     // The outcome is unknown: the target may have been asked to campaign, and can still win. Or
     // this leader has stepped down, and another node was elected.
-    const text = `${event.to} did not take leadership over in time`;
+    const text = `${event.to} did not become the leader in time`;
     const missed = failure('timeout', text, { outcome: 'unknown' });
     settleAll(pending, event.completed ? DONE : missed);
   }

@@ -118,7 +118,7 @@ export class DifferenceSearch {
   #olderMember(): string | undefined {
     for (const { id, release } of this.#peers.all()) {
       if (release !== undefined && supports(release.newestLevel, 'entryQueries')) continue;
-      const text = 'which cannot tell the entries that differ: upgrade it first';
+      const text = 'which cannot list the entries that differ: upgrade it first';
       return `${id} runs release ${release?.release ?? '0.1.0'}, ${text}`;
     }
     return undefined;
@@ -153,7 +153,7 @@ export class DifferenceSearch {
 }
 
 const GONE = 'the entries no longer differ, or the difference lies outside of them';
-const NO_TIME = 'no time was left to name the entries that differ: give a longer timeout';
+const NO_TIME = 'no time was left to list the entries that differ: give a longer timeout';
 
 function problemOf(response: StateDetail | undefined): string {
   return response === undefined

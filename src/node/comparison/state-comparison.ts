@@ -269,7 +269,7 @@ export class StateComparisons {
     this.#open.delete(mark);
     comparison.cancelTimers();
     const members = this.#members().map((id): ComparedMember => {
-      const { hash = '', problem = 'no answer in time' } = comparison.hashes.get(id) ?? {};
+      const { hash = '', problem = 'no response in time' } = comparison.hashes.get(id) ?? {};
       return hash === '' ? { id, problem } : { id, hash };
     });
     const [first] = comparison.hashes.values();

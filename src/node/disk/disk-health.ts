@@ -65,7 +65,7 @@ export class DiskHealth {
 
   failed(error: HoldfastError): void {
     this.#slowAt = this.#runtime.environment.now();
-    const what = error.code === 'disk-full' ? 'the disk is full' : 'the disk fails';
+    const what = error.code === 'disk-full' ? 'the disk is full' : 'the disk is failing';
     this.#reason = `${what}: ${error.message}`;
     this.#runtime.environment.log('error', this.#reason);
     // Step down without a transfer, which would wait for appends that a broken disk cannot do.

@@ -28,7 +28,7 @@ export class DiskLatency {
       environment.log('warn', `slow disk: a durable write takes ${this.#text()}`);
     } else if (this.#isSlow && this.#averageMs < slowMs / 2) {
       this.#isSlow = false;
-      environment.log('info', `the disk is quick again: a durable write takes ${this.#text()}`);
+      environment.log('info', `the disk is fast again: a durable write takes ${this.#text()}`);
     }
   }
 

@@ -244,8 +244,8 @@ export class DiskWriter {
     const keptThrough = Math.min(this.#durable.lastIndex, (batch.truncateFrom ?? Infinity) - 1);
     if (recovered.lastIndex < keptThrough) {
       const message =
-        `the store came back with entries up to ${recovered.lastIndex} though ` +
-        `${keptThrough} was durable; wipe it and let this node rejoin`;
+        `the store reopened with entries up to ${recovered.lastIndex} though ${keptThrough} ` +
+        'was durable; wipe it and let this node rejoin';
       this.#handlers.lost(new HoldfastError('corrupt-data', message));
       return;
     }

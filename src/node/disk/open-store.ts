@@ -1,7 +1,7 @@
 import type { RecoveredLog } from '../../log-store/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 
-export const OPENS_STORE = 'opens its store, and reads the log in it';
+export const OPENS_STORE = 'is opening its store and reading its log';
 
 /** If opening the store takes longer than this, the node logs that and starts listening early. */
 const LONG_OPENING_MS = 300;

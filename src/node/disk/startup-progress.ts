@@ -27,6 +27,6 @@ export function progressText(work: string, { done, all, tookMs }: StartupProgres
 
 /** Describes the progress of a snapshot restore, and how many log entries follow it. */
 export function restoreText(restored: StartupProgress, entries: number): string {
-  const text = progressText('restores its state from a snapshot', restored);
-  return entries < MANY_ENTRIES ? text : `${text}, then applies ${entries} log entries`;
+  const text = progressText('is restoring its state from a snapshot', restored);
+  return entries < MANY_ENTRIES ? text : `${text}, and will then apply ${entries} log entries`;
 }

@@ -99,13 +99,13 @@ export class ClusterLevel {
     const { environment, settings } = this.#runtime;
     const level = levelOf(this.#raft.membership);
     if (level > this.#loggedLevel) {
-      const excluded = `releases that know only level ${level - 1} can no longer be members`;
+      const excluded = `releases that support only level ${level - 1} can no longer be members`;
       environment.log('info', `the cluster is at level ${level}: ${excluded}`);
     }
     this.#loggedLevel = level;
     const version = machineVersionOf(this.#raft.membership);
     if (version > this.#loggedVersion) {
-      environment.log('info', `version ${version} of the state machine is in force`);
+      environment.log('info', `version ${version} of the state machine is active`);
     }
     this.#loggedVersion = version;
     const target = this.leads ? this.#ready() : undefined;
@@ -218,7 +218,8 @@ export class ClusterLevel {
     const older = members.find(({ identity }) => identity && versionOf(identity) <= version);
     const waitsFor =
       missing(members) ??
-      (older && `${older.id} knows version ${versionOf(older.identity)} of the state machine`) ??
+      (older &&
+        `${older.id} supports only version ${versionOf(older.identity)} of the state machine`) ??
       this.#silent(members) ??
       holder(members) ??
       this.settling();
@@ -234,7 +235,7 @@ export class ClusterLevel {
     if (!this.leads || this.isUnused()) return undefined;
     const others = members.filter(({ id, isSpare }) => id !== this.#runtime.id && !isSpare);
     const silent = others.find(({ id }) => this.#peers.isSilent(id));
-    return silent && `${silent.id} does not answer, and may run an older release`;
+    return silent && `${silent.id} does not respond, and may run an older release`;
   }
 
   #older(members: readonly Known[]): string | undefined {
@@ -250,15 +251,18 @@ export class ClusterLevel {
   }
 
   settling(): string {
-    if (this.isUnused()) return 'a new cluster rises as soon as it has a leader';
+    if (this.isUnused()) return 'a new cluster raises its level as soon as it has a leader';
     const seconds = Math.ceil(this.#runtime.settings.levelDelayMs / 1000);
-    return `it rises by itself once all members have been connected for ${seconds} s`;
+    return `it is raised automatically once all members have been connected for ${seconds} s`;
   }
 }
 
 function throwIfBlocked(blocker: string | undefined): void {
   if (blocker === undefined) return;
-  throw new HoldfastError('membership-refused', `the level cannot rise now: ${blocker}`);
+  throw new HoldfastError(
+    'membership-refused',
+    `the cluster level cannot be raised now: ${blocker}`,
+  );
 }
 
 function missing(members: readonly Known[]): string | undefined {
@@ -285,5 +289,7 @@ function newestOf(members: readonly Known[], own: ReleaseIdentity): ReleaseIdent
 
 export function holder(members: readonly Known[]): string | undefined {
   const found = members.find(({ identity }) => identity?.holdsLevel === true);
-  return found === undefined ? undefined : `${found.id} holds the level until it is raised by hand`;
+  return found === undefined
+    ? undefined
+    : `${found.id} runs with holdLevel (--hold-level): use \`holdfast level --raise\``;
 }

@@ -105,9 +105,9 @@ export class KnownPositions {
     if (!isOlder || known.startId === start.startId) return undefined;
     const before = `term ${known.term}${known.index === 0 ? '' : `, log index ${known.index}`}`;
     const reason =
-      `the data of '${id}' are an older copy: they end at term ${term}, log index ${lastIndex}, ` +
-      `but had reached ${before}. Empty its data directory, and start it again: ` +
-      'the cluster fills it';
+      `the data of '${id}' is an older copy: it ends at term ${term}, log index ${lastIndex}, ` +
+      `but had reached ${before}. Empty its data directory, and start it again: it then ` +
+      'resyncs from the leader';
     return { code: 'corrupt-data', reason };
   }
 }

@@ -86,7 +86,9 @@ export class MachineVersions {
     const lacks = this.status().flatMap(({ name, version, newest }) => {
       if (newest === version || this.#machine.machines?.migrations?.has(name) === true) return [];
       const lack = lackAmong(members, name, version);
-      return lack === undefined ? [] : [`version ${newest} of machine ${name} waits: ${lack}`];
+      return lack === undefined
+        ? []
+        : [`version ${newest} of machine ${name} is not active yet: ${lack}`];
     });
     const text = lacks.join('; ');
     if (text === this.#loggedLacks) return;
@@ -98,7 +100,7 @@ export class MachineVersions {
     if (active === this.#logged) return;
     for (const [name, version] of active) {
       if (version === this.#logged.get(name)) continue;
-      this.#runtime.environment.log('info', `version ${version} of machine ${name} is in force`);
+      this.#runtime.environment.log('info', `version ${version} of machine ${name} is active`);
     }
     this.#logged = active;
   }
@@ -170,7 +172,7 @@ export class MachineVersions {
   /** The migration that is running, as a phrase to follow this node's name. */
   get work(): string | undefined {
     for (const [name, { version, error }] of this.#machine.machines?.migrations ?? []) {
-      if (error === undefined) return `migrates machine ${name} to version ${version}`;
+      if (error === undefined) return `migrating machine ${name} to version ${version}`;
     }
     return undefined;
   }
@@ -190,13 +192,13 @@ export class MachineVersions {
       lackAmong(members, name, version) ??
       this.#level.unreachable(members) ??
       holder(members) ??
-      (isEarly === true ? `its migration needs level ${needed}` : this.#level.settling())
+      (isEarly === true ? `its migration needs cluster level ${needed}` : this.#level.settling())
     );
   }
 }
 
 function statusOf({ error }: { readonly error?: string }) {
-  if (error === undefined) return { waitsFor: 'it migrates, and calls wait' };
+  if (error === undefined) return { waitsFor: 'its migration is running, and calls wait for it' };
   const waitsFor = `its migration failed: ${error}. It runs again once every node was restarted`;
   return { waitsFor, migrationFailed: true } as const;
 }

@@ -25,8 +25,7 @@ const DONE = new Uint8Array(0);
 const MANUAL_CHANGES: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
 
 function managedError(): HoldfastError {
-  const rule =
-    'the members of this cluster follow its replicas, which were started with `discover`';
+  const rule = 'this cluster manages its members automatically, because it uses `discover`';
   return new HoldfastError('membership-refused', `${rule}: start or stop replicas instead`);
 }
 
@@ -115,7 +114,7 @@ export class MemberChanges implements LeaderService {
     const needed = majority(voters.length);
     const unchanged = voters.join() === membership.voters.join();
     if (unchanged || alive.length >= needed) return;
-    const text = `only ${alive.length} of the ${voters.length} voters it leaves can be reached now`;
+    const text = `only ${alive.length} of the ${voters.length} remaining voters can be reached now`;
     throw new HoldfastError('membership-refused', `${text}; ${needed} are needed`);
   }
 
@@ -138,9 +137,9 @@ export class MemberChanges implements LeaderService {
     const { role, membership } = this.#raft;
     if (role !== 'leader' || !membership.voters.includes(id)) return;
     const reject = (why: string): never => {
-      throw new HoldfastError('membership-refused', `${id} cannot be installed anew now: ${why}`);
+      throw new HoldfastError('membership-refused', `${id} cannot be reinstalled now: ${why}`);
     };
-    if (id === this.#raft.status().id) reject('it leads; leadership must move first');
+    if (id === this.#raft.status().id) reject('it is the leader; transfer leadership first');
     this.#checkNoneCatchingUp(id);
     const others = membership.voters.filter((voter) => voter !== id);
     const alive = this.#alive(others);
@@ -158,8 +157,8 @@ export class MemberChanges implements LeaderService {
     if (role !== 'leader' || (learners.includes(id) && !promotable.includes(id))) return;
     const other = promotable.find((one) => one !== id);
     if (other === undefined) return;
-    const why = `${other} is being installed; one at a time`;
-    throw new HoldfastError('membership-refused', `${id} cannot be installed anew now: ${why}`);
+    const why = `${other} is being reinstalled; one at a time`;
+    throw new HoldfastError('membership-refused', `${id} cannot be reinstalled now: ${why}`);
   }
 
   #rejected(
@@ -294,7 +293,7 @@ function targetOfGivingUp(
   const { voters, learners, promotable, members } = membership;
   const { address } = members[id]!;
   if (!learners.includes(id)) {
-    const text = `${id} votes: its store can be given up only once it is a learner`;
+    const text = `${id} is a voter: demote it to a learner before its store is discarded`;
     throw new HoldfastError('membership-refused', text);
   }
   const given = { address, storeId: abandonedStoreId(storeId) };

@@ -52,7 +52,7 @@ export class MissingMembers {
     if (!this.#isIsolated) return undefined;
     const where = memberAt(this.#runtime.id, this.#address);
     const remedy = 'correct its address in the peer list, or open its port';
-    return `no member reaches ${where}, though it reaches them: ${remedy}`;
+    return `no member can connect to ${where}, although it connects to them: ${remedy}`;
   }
 
   /** Describes the members that do not respond to this leader; undefined when all do. */
@@ -79,7 +79,7 @@ export class MissingMembers {
 
   #silence(id: NodeId, silentMs: number): string {
     const address = memberOf(this.#raft.membership, id)?.address;
-    return `${memberAt(id, address)} has not answered for ${Math.round(silentMs / 1000)} s`;
+    return `${memberAt(id, address)} has not responded for ${Math.round(silentMs / 1000)} s`;
   }
 
   tick(): void {
@@ -101,8 +101,8 @@ export class MissingMembers {
     const needed = majority(voters.length);
     const stay = voters.filter((voter) => voter !== id && this.#peers.connected(voter));
     if (voters.length === 1 || !voters.includes(id) || stay.length >= needed) return;
-    const left = `${id} leaves ${stay.length} of ${voters.length} voters behind`;
-    environment.log('warn', `${left}: nothing can be written until ${needed} run again`, true);
+    const left = `without ${id}, ${stay.length} of ${voters.length} voters remain`;
+    environment.log('warn', `${left}: no writes are possible until ${needed} are running`, true);
   }
 
   #responsive(): (id: NodeId) => boolean {
@@ -119,7 +119,8 @@ export class MissingMembers {
       if (isMember(membership, id) && !responds(id)) continue;
       this.#absent.delete(id);
       const wasLogged = warnAt > since + FIRST_WARNING_MS;
-      if (wasLogged && isMember(membership, id)) environment.log('info', `${id} answers again`);
+      if (wasLogged && isMember(membership, id))
+        environment.log('info', `${id} is responding again`);
     }
     for (const id of Object.keys(membership.members) as NodeId[]) {
       if (id === own || responds(id)) continue;
@@ -136,8 +137,9 @@ export class MissingMembers {
     const { voters } = this.#raft.membership;
     const present = voters.filter((voter) => !this.#absent.has(voter)).length;
     const spare = present - majority(voters.length);
-    const next = spare > 0 ? `${spare} more may fail` : 'if one more fails, nothing can be written';
-    return `${present} of ${voters.length} voters are present, and ${next}`;
+    const next =
+      spare > 0 ? `${spare} more may fail` : 'if one more fails, the cluster loses its quorum';
+    return `${present} of ${voters.length} voters are reachable, and ${next}`;
   }
 
   /**

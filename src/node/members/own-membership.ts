@@ -100,7 +100,7 @@ export class OwnMembership {
       const remedy = 'if `holdfast member list` lacks it, add it with `holdfast member add`';
       return {
         code: 'no-quorum',
-        reason: `${this.#id} has no place in the cluster yet: ${remedy}`,
+        reason: `${this.#id} is not a cluster member yet: ${remedy}`,
       };
     }
     const recorded = member?.storeId ?? '';
@@ -112,8 +112,8 @@ export class OwnMembership {
       return undefined;
     }
     const reason =
-      `${this.#id} has lost its earlier store, ${recorded}, and has no vote until a leader has ` +
-      'filled the new one: use another node, or start those that are missing';
+      `${this.#id} has lost its earlier store, ${recorded}, and cannot vote until it has ` +
+      'caught up from a leader: use another node, or start the missing nodes';
     return { code: 'wiped-node', reason };
   }
 }

@@ -92,7 +92,8 @@ export class PeerAdmission {
     const { id, address } = this.#options;
     const isItself = peer.storeId === this.#self.storeId;
     const what = isItself
-      ? `duplicate node id: this node is called ${id}, but runs where the peer list has another`
+      ? `duplicate node id: this node is called ${id}, but the peer list gives its address to ` +
+        'another id'
       : `duplicate node id: two processes are called ${id}, one of them at ${address}`;
     const text = `${what}; start each process with the id that the peer list gives its address`;
     if (isItself && membership === undefined) this.#hooks.disagreement(text);
@@ -126,8 +127,8 @@ export class PeerAdmission {
     const known = versionOf(peer.release);
     if (known >= active) return undefined;
     return (
-      `${peer.id} knows version ${known} of the state machine, but version ${active} is in ` +
-      'force: start it with the newer code'
+      `${peer.id} supports only version ${known} of the state machine, but version ${active} ` +
+      'is active: start it with the newer code'
     );
   }
 
@@ -137,7 +138,7 @@ export class PeerAdmission {
     if (seed === undefined || membership !== undefined || peer.clusterId === '') return undefined;
     if (grewFrom(peer.clusterId, seed.digest)) return this.#foreignRestore(peer);
     const text =
-      `${this.#options.id} is to found a cluster from the restored backup ` +
+      `${this.#options.id} is set to bootstrap a cluster from the restored backup ` +
       `${shownDigest(seed.digest)}, but ${peer.id} belongs to another, ${peer.clusterId}`;
     // Fail the start only if the peer runs at its address in the peer list. Otherwise the bootstrap
     // can continue.
@@ -152,7 +153,7 @@ export class PeerAdmission {
     if (start === undefined || start.listenerStoreId === this.#self.storeId) return undefined;
     const own = this.#options.id;
     const text =
-      `${own} is to found a cluster from a restored backup, but ${id} belongs to ` +
+      `${own} is set to bootstrap a cluster from a restored backup, but ${id} belongs to ` +
       `${clusterId}, which was restored from the same backup before`;
     if (this.#options.peers.get(id) === address) {
       const remedy = `stop it, or start ${own} with an empty store to join it`;
@@ -168,7 +169,7 @@ export class PeerAdmission {
     const { id, peers } = this.#options;
     const text = describeDifference({ id, terms }, { id: peer.id, terms: theirs });
     if (peers.has(peer.id)) this.#hooks.disagreement(text);
-    return `founding members disagree: ${text}`;
+    return `initial members disagree: ${text}`;
   }
 
   /**
@@ -231,7 +232,7 @@ function missingSkip(one: SkippingNode, other: SkippingNode): string | undefined
   const missing = one.skips?.pending.find((token) => other.skips?.given.includes(token) !== true);
   if (missing === undefined) return undefined;
   return (
-    `${one.id} is to skip ${missing} and ${other.id} is not, so their states would diverge: ` +
-    'start both with the same skipEntries (--skip-entry)'
+    `${one.id} is set to skip ${missing} and ${other.id} is not, so their states would ` +
+    'diverge: start both with the same skipEntries (--skip-entry)'
   );
 }

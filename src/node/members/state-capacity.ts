@@ -98,7 +98,10 @@ export class StateCapacity {
       this.#runtime.environment.log('warn', `${this.#describe()}; ${REMEDY}`);
     } else if (share < RECOVERED_SHARE && this.#hasWarned) {
       this.#hasWarned = false;
-      this.#runtime.environment.log('info', `there is room again: ${this.#describe()}`);
+      this.#runtime.environment.log(
+        'info',
+        `the state is below its memory limit again: ${this.#describe()}`,
+      );
     }
   }
 
@@ -140,7 +143,7 @@ export class StateCapacity {
   #describe(): string {
     const { usedBytes, limitBytes, smallest } = this.status()!;
     const [used, limit] = [inMib(usedBytes), inMib(limitBytes)];
-    return `the state takes ${used} MiB of the ${limit} MiB that ${smallest} has for it`;
+    return `the state uses ${used} MiB of the ${limit} MiB that ${smallest} allows`;
   }
 
   #smallest(): Limit | undefined {

@@ -38,7 +38,7 @@ export function unavailableResult(
   if (unheard !== undefined) return failure('no-quorum', unheard, { outcome });
   if (leader !== undefined && reachable >= needed) {
     const why = work === undefined ? `${leader} leads` : `${id} ${work}`;
-    const text = `no answer within the time given; ${why}`;
+    const text = `the request timed out; ${why}`;
     return failure('timeout', text, { outcome, leader });
   }
   const fault = leader === undefined ? ownMembership.fault : undefined;
@@ -52,6 +52,7 @@ export function unavailableResult(
         'the missing nodes, or restore a backup if a majority has lost its disks';
   const text =
     `no quorum: ${id} reaches ${reachable} of ${voters.length} voters and knows ` +
-    `${leader === undefined ? 'no leader' : `the leader ${leader}`}; it takes ${needed}${joint}`;
+    `${leader === undefined ? 'no leader' : `the leader ${leader}`}; a quorum needs ` +
+    `${needed}${joint}`;
   return failure('no-quorum', `${text}${lost}`, { outcome });
 }

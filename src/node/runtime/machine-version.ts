@@ -8,7 +8,7 @@ import type { StateMachine } from './state-machine.ts';
 /** The newest version that a state machine supports. */
 export function knownVersion({ version = FIRST_MACHINE_VERSION }: StateMachine): number {
   if (Number.isSafeInteger(version) && version >= FIRST_MACHINE_VERSION) return version;
-  const text = `version of the state machine is a whole number from 1 on, not ${String(version)}`;
+  const text = `the state machine version must be a positive integer, not ${String(version)}`;
   throw new HoldfastError('invalid-argument', text);
 }
 
@@ -25,7 +25,7 @@ export function checkVersion(machine: StateMachine, membership: Membership): num
   const [known, active] = [knownVersion(machine), machineVersionOf(membership)];
   if (active <= known) return active;
   const text =
-    `the cluster has version ${active} of the state machine in force, and this node knows ` +
-    `version ${known}: start it with the newer code. Its data is unchanged`;
+    `the cluster runs state machine version ${active}, but this node supports only version ` +
+    `${known}: start it with the newer code. Its data is unchanged`;
   throw new HoldfastError('wrong-version', text);
 }

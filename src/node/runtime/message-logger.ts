@@ -28,7 +28,7 @@ export class MessageLogger {
     if (this.#environment.logsDebug !== true) return;
     if (message.type !== 'appendResponse' || message.result.type !== 'rejected') return;
     const { from, prevIndex, result } = message;
-    const text = `${from} rejects entries after ${prevIndex}: its log may agree up to`;
+    const text = `${from} rejects entries after ${prevIndex}: its log may match up to`;
     this.#environment.log('debug', `${text} ${result.hintIndex}`);
   }
 
@@ -48,7 +48,7 @@ function describeSent(message: PeerMessage): string | undefined {
     return `asks whether ${to} would vote for it in term ${message.term}`;
   if (type === 'preVoteResponse') return `would${message.granted ? '' : ' not'} vote for ${to}`;
   if (type === 'voteRequest') return `asks ${to} for its vote in term ${message.term}`;
-  if (type === 'timeoutNowRequest') return `hands leadership to ${to}`;
+  if (type === 'timeoutNowRequest') return `transfers leadership to ${to}`;
   if (type !== 'voteResponse') return undefined;
   return `${message.granted ? 'votes' : 'does not vote'} for ${to} in term ${message.term}`;
 }

@@ -54,7 +54,7 @@ export class NodeLogger {
    */
   set level(level: LogLevel) {
     if (!LOG_LEVELS.includes(level)) {
-      throw new HoldfastError('invalid-argument', 'logLevel is debug, info, warn or error');
+      throw new HoldfastError('invalid-argument', 'logLevel must be debug, info, warn or error');
     }
     if (this.#options.environment !== undefined) {
       const rule = 'this node was started with an `environment`, which decides what is logged';

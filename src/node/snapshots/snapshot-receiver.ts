@@ -132,7 +132,7 @@ export class SnapshotReceiver {
   }
 
   stop(): void {
-    this.#abandon('the node stops');
+    this.#abandon('the node is stopping');
   }
 
   #begin(meta: SnapshotMeta): Staging {
@@ -189,7 +189,7 @@ export class SnapshotReceiver {
   #rejected(staging: Staging, error: unknown): void {
     if (this.#staging !== staging) return;
     this.#staging = undefined;
-    const text = `the snapshot at ${staging.meta.index} was not taken: ${messageOf(error)}`;
+    const text = `the snapshot at ${staging.meta.index} was not installed: ${messageOf(error)}`;
     this.#runtime.environment.log('warn', text);
     // A store that fails once may fail again, so the retry is delayed.
     if (staging.pending !== undefined) this.#respondLater(staging.pending, 0);

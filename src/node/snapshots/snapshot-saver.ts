@@ -423,8 +423,8 @@ export class SnapshotSaver {
     if (this.#hasLoggedLargeChunk) return;
     this.#hasLoggedLargeChunk = true;
     const text =
-      `the state machine yielded ${bytes} bytes of its snapshot at once. Making and storing them ` +
-      `holds the node: yield chunks of at most ${MAX_CHUNK_BYTES} bytes`;
+      `the state machine yielded ${bytes} bytes of its snapshot at once. That blocks the node: ` +
+      `yield chunks of at most ${MAX_CHUNK_BYTES} bytes`;
     this.#runtime.environment.log('warn', text);
   }
 

@@ -64,7 +64,7 @@ export class StateRepair {
     const { divergedAt } = this.#machine;
     if (divergedAt !== undefined) return `has a machine that diverged at log index ${divergedAt}`;
     const isComparing = this.#runtime.environment.now() < this.#comparesUntil;
-    return isComparing ? "compares its machines with the leader's" : undefined;
+    return isComparing ? "is comparing its state machines with the leader's" : undefined;
   }
 
   /**
@@ -107,8 +107,8 @@ export class StateRepair {
       if (raft.role !== 'leader') return this.#hold();
       if (index !== this.#suspectIndex || raft.transfer(from).type !== 'started') return;
       this.#askAt = this.#after(Math.min(RETRY_TIMEOUTS, 2 ** ++this.#transfers));
-      const why = 'its state machines match the log, and one of this node does not';
-      return this.#runtime.environment.log('warn', `leadership is handed to ${from}: ${why}`);
+      const why = 'its state machines match the log, but one on this node has diverged';
+      return this.#runtime.environment.log('warn', `transferring leadership to ${from}: ${why}`);
     }
     if (from === raft.leader) this.#isStartOver = true;
     // A node that has applied less could still become suspect at the same entry.

@@ -45,11 +45,13 @@ function faultOf(query: TreeQuery): string | undefined {
       const { path, level, bucket } = query;
       if (level === 0) return bucket === 0 ? undefined : `level 0 has bucket 0 only, not ${bucket}`;
       if (level > 1) return `a node of a hash tree has levels 0 and 1, not ${level}`;
-      if (path.length >= WHOLE_PATH) return 'what is under a sub-prefix are keys: ask for its keys';
+      if (path.length >= WHOLE_PATH)
+        return 'a sub-prefix has only keys below it: list its keys instead';
       return faultOfBucket(bucket);
     }
     case 'treeKeys':
-      if (query.path.length < WHOLE_PATH) return 'keys stand under a prefix and a sub-prefix';
+      if (query.path.length < WHOLE_PATH)
+        return 'listing keys needs a path with a prefix and a sub-prefix';
       return faultOfBucket(query.segment);
     default:
       return unreachable(query);

@@ -73,7 +73,7 @@ export function lockPlace(
   if (state.store.sessions.get(session) === undefined) {
     return registryError(
       'session-expired',
-      `session ${session} is over, and its place in a lock's queue`,
+      `session ${session} is over, so it has left the lock's queue`,
       { session },
     );
   }

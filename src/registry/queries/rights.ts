@@ -19,7 +19,7 @@ export function shownRights(
 ): RightsResponse | RegistryError {
   const user = rights.userOf(login);
   if (user === undefined)
-    return registryError('not-logged-in', 'this login has ended: log in again');
+    return registryError('not-logged-in', 'the credential expired or was revoked: log in again');
   const shown = all ? rights.records : ownPart(rights, login, user);
   // Estimate the current cluster time: clients add a token's lifetime to it, and a follower only
   // knows the time of its last log entry.

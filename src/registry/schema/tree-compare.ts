@@ -156,8 +156,8 @@ function* askBoth(query: TreeQuery): Asking<ResponsePair> {
     throw new TreeNotComparable(
       'unequal_index',
       undefined,
-      `the local tree stands for index ${local.index}, the remote one for ${remote.index}: ` +
-        'lock or update them first',
+      `the local tree is at index ${local.index}, the remote one at ${remote.index}: lock or ` +
+        'update them first',
     );
   }
   return responses;
@@ -181,8 +181,8 @@ function pointOf(state: TreeState, side: TreeSide): Extract<TreeState, { type: '
 function notComparable(reason: Exclude<TreeState['type'], 'ready'>, side: TreeSide): Error {
   const what = {
     not_built: 'is not built: lock or update the trees',
-    ongoing_update: 'is being built or rehashed: ask again',
-    not_locked: 'is not locked: what it stands for cannot be listed',
+    ongoing_update: 'is being built or rehashed: try again',
+    not_locked: 'is not locked, so its keys cannot be listed',
   };
   return new TreeNotComparable(reason, side, `the ${side} hash tree ${what[reason]}`);
 }

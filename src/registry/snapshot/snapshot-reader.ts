@@ -82,7 +82,7 @@ export class SnapshotReader {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     let at = 0;
     while (bytes.length - at >= BLOCK_HEADER_BYTES) {
-      if (view.getUint32(at, true) !== BLOCK_MARK) this.#damaged('it does not begin like one');
+      if (view.getUint32(at, true) !== BLOCK_MARK) this.#damaged('it has no block header');
       const length = view.getUint32(at + 4, true);
       if (length > MAX_BLOCK_BYTES) this.#damaged(`it claims to be ${length} bytes long`);
       const end = at + BLOCK_HEADER_BYTES + length;
@@ -98,8 +98,8 @@ export class SnapshotReader {
   /** Returns the state; to be called after the last chunk. */
   finish(): RegistryState {
     const state = this.#state;
-    if (this.#buffered.length > 0) this.#damaged('it is cut off');
-    if (state === undefined || !this.#ended) this.#damaged('it is missing, with all that follow');
+    if (this.#buffered.length > 0) this.#damaged('it is truncated');
+    if (state === undefined || !this.#ended) this.#damaged('it and all later blocks are missing');
     state.store.locks.restoreOrder();
     state.loginExpiry.update(rightsChangedAt(state));
     readMachines(state);
@@ -144,7 +144,7 @@ export class SnapshotReader {
       return;
     }
     const state = this.#state;
-    if (state === undefined) this.#damaged('the snapshot does not begin with its beginning');
+    if (state === undefined) this.#damaged('the snapshot does not begin with its header');
     this.#checkOrder(tag);
     switch (tag) {
       case ItemTag.session:
@@ -182,7 +182,7 @@ export class SnapshotReader {
         this.#readEnd(reader, state);
         return;
       default:
-        this.#damaged(`no item has the number ${tag}`);
+        this.#damaged(`unknown item type ${tag}`);
     }
   }
 
@@ -200,7 +200,7 @@ export class SnapshotReader {
   }
 
   #readMeta(reader: ByteReader): void {
-    if (this.#state !== undefined) this.#damaged('the snapshot begins twice');
+    if (this.#state !== undefined) this.#damaged('the snapshot has two headers');
     const version = reader.varint();
     const {
       withoutLevel: oldest,
@@ -275,7 +275,7 @@ export class SnapshotReader {
   }
 
   #readResult(reader: ByteReader, state: RegistryState): void {
-    if (this.#session === undefined) this.#damaged('an answer without a session');
+    if (this.#session === undefined) this.#damaged('a cached result without a session');
     const sequence = reader.varint();
     const { window } = this.#session;
     const before = window.heapBytes;

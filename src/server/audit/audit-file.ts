@@ -159,7 +159,7 @@ export class AuditFile {
   #dropLines(lines: number, why: string): void {
     if (this.#missing === 0 && lines > 0) {
       const what = `cannot write to the audit file ${this.#path}`;
-      this.#environment.log('error', `${what}: ${why}. Lines are left out until it works again`);
+      this.#environment.log('error', `${what}: ${why}. Lines are dropped until it works again`);
     }
     this.#missing += lines;
     this.#leftOut.add(lines);
@@ -168,7 +168,7 @@ export class AuditFile {
   #recovered(): void {
     const missing = this.#missing;
     this.#missing = 0;
-    const what = `the audit file ${this.#path} is written again`;
+    const what = `the audit file ${this.#path} is writable again`;
     this.#environment.log('warn', `${what}: ${missing} lines are missing`);
     const time = new Date(dateNow()).toISOString();
     this.#waiting = `${JSON.stringify({ time, missingLines: missing })}\n${this.#waiting}`;

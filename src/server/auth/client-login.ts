@@ -72,7 +72,7 @@ export class ClientLogin {
   rejection(): HoldfastError | undefined {
     this.#reauthorize();
     if (!this.#hasEnded && !this.#logins.hasExpired(this.#id)) return undefined;
-    const message = 'this login has ended, or its user was removed: log in anew';
+    const message = 'the credential expired or was revoked, or its user was removed: log in again';
     return new HoldfastError('not-logged-in', message);
   }
 
@@ -122,7 +122,7 @@ export class ClientLogin {
       });
     } else if (!supports(level, 'authorization')) {
       const needed = levelFor('authorization');
-      const rule = `users need level ${needed}, and the cluster is at level ${level}`;
+      const rule = `users need cluster level ${needed}, but the cluster is at level ${level}`;
       result(new HoldfastError('wrong-version', `${rule}: upgrade all members`));
     } else if (step.type === 'begin' && this.#mayHaveEnded) {
       this.#logins.catchUp(() => result(this.#begin(step)));
@@ -138,7 +138,7 @@ export class ClientLogin {
   #actFor(login: number): LoginResponse | HoldfastError {
     const isAllowed = this.id === NODE || this.id === login;
     if (!isAllowed || this.#logins.userOf(login) === undefined) {
-      const rule = 'only a node may act for other logins, and only for those that have not ended';
+      const rule = 'only a node may act for other users, and only with valid credentials';
       return new HoldfastError('not-logged-in', rule);
     }
     this.#proven = login;
@@ -184,7 +184,12 @@ export class ClientLogin {
     // A challenge is valid for one proof only.
     this.#challenge = undefined;
     if (challenge === undefined) {
-      result(new HoldfastError('invalid-argument', 'a proof without a challenge'));
+      result(
+        new HoldfastError(
+          'invalid-argument',
+          'an authentication proof arrived without a challenge',
+        ),
+      );
       return;
     }
     const accepted = this.#accept(proof, challenge);

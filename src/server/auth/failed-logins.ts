@@ -32,7 +32,7 @@ export function rejectionOf(attempt: LoginAttempt): HoldfastError {
   const shown = shownName(attempt);
   const text =
     attempt.method === 'token'
-      ? `token ${shown} is unknown, or has ended: make a new one`
+      ? `token ${shown} is unknown, expired or revoked: create a new one`
       : `there is no user '${shown}' with this password: check both, ` +
         `or have an admin set a new password (\`holdfast user password ${shown}\`)`;
   return new HoldfastError('not-logged-in', text);

@@ -121,7 +121,10 @@ export class WebLogins {
 
   /** Audits a request whose credential is invalid or has ended, and returns the error to throw. */
   rejected(method: LoginAttempt['method'], host: string): HoldfastError {
-    const error = new HoldfastError('not-logged-in', `this ${method} has ended: log in again`);
+    const error = new HoldfastError(
+      'not-logged-in',
+      `this ${method} expired or was revoked: log in again`,
+    );
     this.#logins.audit({ method, name: '' }, error, clientAt(host));
     return error;
   }

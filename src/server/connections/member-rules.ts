@@ -36,8 +36,11 @@ export function checkOwnMember(
   const { id, address } = change;
   if (!namesOf(socket, rule)(id, address) || isMember(socket, rule, members)) return undefined;
   const why = `your own certificate names ${rule === 'id' ? id : address}`;
-  const remedy = 'add it with another one, such as that of a member';
-  return new HoldfastError('membership-refused', `${why}, and no client lets itself in: ${remedy}`);
+  const remedy = 'add it with another certificate, such as that of a member';
+  return new HoldfastError(
+    'membership-refused',
+    `${why}, and a client cannot add itself as a member: ${remedy}`,
+  );
 }
 
 /** Returns a function that checks whether the client's certificate names a node. */
@@ -61,8 +64,8 @@ export function openPortWarning(
   rule: PeerCertificates | undefined,
   isOpenToAll: boolean,
 ): Pick<StatusReport, 'open' | 'plainNodes'> {
-  if (rule === 'any') return { open: 'any certificate of the authority may join as a node' };
+  if (rule === 'any') return { open: 'any certificate from the CA may join as a node' };
   if (rule !== undefined) return {};
-  const open = 'no certificates: whoever reaches this port can act as a node';
+  const open = 'no certificates: anyone who reaches this port can act as a node';
   return isOpenToAll ? { plainNodes: true } : { open, plainNodes: true };
 }

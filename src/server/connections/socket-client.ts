@@ -283,7 +283,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
       return;
     }
     if (frame.kind !== REQUEST_FRAME || frame.tail.length > 0) {
-      throw new WireError('unexpected-frame', `frame of kind ${frame.kind} in place of a request`);
+      throw new WireError('unexpected-frame', `frame of kind ${frame.kind} instead of a request`);
     }
     const request = this.#read(frame);
     if (request === undefined) return;
@@ -347,7 +347,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
 
   #sendTooLarge(id: number): void {
     const limit = this.#maxResponseBytes;
-    const message = `the answer is over ${limit} bytes (maxFrameBytes): ask for less at once`;
+    const message = `the response exceeds ${limit} bytes (maxFrameBytes): request less data`;
     const fields = limitFields('maxFrameBytes', limit);
     const error = { type: 'error', id, code: 'too-large', message, fields } as const;
     const response = { ...error, outcome: 'unknown', leader: '' } as const;

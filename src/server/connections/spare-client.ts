@@ -61,7 +61,8 @@ export function serveAsSpare(
       step += 1;
       const response = kind === REQUEST_FRAME ? responseTo(head, status) : undefined;
       if (response !== undefined) frameResponse(frames, response, clientProtocolVersion);
-      if (frames.queuedBytes > MAX_UNREAD_BYTES) connection.cut('memory', 'it reads no responses');
+      if (frames.queuedBytes > MAX_UNREAD_BYTES)
+        connection.cut('memory', 'it does not read its responses');
     },
     partial: () => connection.account(),
     violated: (why) => connection.cut('protocol', why),

@@ -11,7 +11,7 @@ export interface MaintainedServer {
   readonly restartEmpty: () => void;
 }
 
-const QUARANTINE = 'this node is quarantined: its data may differ from what the others hold';
+const QUARANTINE = 'this node is quarantined: its data may differ from that of the other nodes';
 
 /** How often a node checks for an interrupted reinstall. */
 const RECHECK_MS = 1_000;
@@ -64,7 +64,7 @@ export class Maintenance {
       if (this.#isInterrupted) this.#endQuarantine();
       return;
     }
-    environment.log('info', 'its re-installation was interrupted: continuing');
+    environment.log('info', 'its reinstallation was interrupted: continuing');
     const reinstalled = this.maintain('reinstall', RESUMED);
     this.#resumed = reinstalled;
     const over = (): void => {
@@ -73,14 +73,14 @@ export class Maintenance {
     reinstalled.then(over, (error: unknown) => {
       over();
       const why = messageOf(error);
-      environment.log('warn', `its re-installation cannot continue yet: ${why}`);
+      environment.log('warn', `its reinstallation cannot continue yet: ${why}`);
     });
   }
 
   async maintain(action: MaintainAction, options: CallOptions): Promise<void> {
     // An operator who repeats the request gets the result of the resumed reinstall.
     if (action === 'reinstall' && this.#resumed !== undefined) return await this.#resumed;
-    if (this.#reinstalling) throw rejected('it is being re-installed already');
+    if (this.#reinstalling) throw rejected('it is being reinstalled already');
     switch (action) {
       case 'quarantine':
         this.#isInterrupted = false;
@@ -104,7 +104,7 @@ export class Maintenance {
     const { node, service } = this.#server.instance;
     const { membership, role } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
-    if (others.length === 0) throw rejected('no other node votes, so none could serve instead');
+    if (others.length === 0) throw rejected('it is the only voter');
     service.quarantine(QUARANTINE);
     if (role === 'leader') {
       try {
@@ -132,7 +132,7 @@ export class Maintenance {
     const { membership } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
     const why = await whyCannotRejoin?.(others);
-    if (why !== undefined) throw rejected(`it could not come back, since ${why}`);
+    if (why !== undefined) throw rejected(`it could not rejoin, because ${why}`);
   }
 
   /**
@@ -164,5 +164,5 @@ export class Maintenance {
 }
 
 function rejected(why: string): HoldfastError {
-  return new HoldfastError('membership-refused', `this node cannot be taken out: ${why}`);
+  return new HoldfastError('membership-refused', `cannot take this node out of service: ${why}`);
 }

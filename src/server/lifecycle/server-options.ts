@@ -162,11 +162,11 @@ const MAX_SKIP_ENTRIES = 32;
 
 const callable = z.custom<() => unknown>(
   (value) => typeof value === 'function',
-  'a store has this method: it is a LogStore, for instance new FileLogStore({ path })',
+  'this method is missing: the store must be a LogStore, for instance new FileLogStore({ path })',
 );
 const skipEntriesSchema = z
-  .array(z.string().regex(SKIP_TOKEN, 'a token looks like 1207-0-9f3a61c4: copy all of it'))
-  .max(MAX_SKIP_ENTRIES, `at most ${MAX_SKIP_ENTRIES} entries are skipped in one start`)
+  .array(z.string().regex(SKIP_TOKEN, 'a skip token looks like 1207-0-9f3a61c4: copy all of it'))
+  .max(MAX_SKIP_ENTRIES, `at most ${MAX_SKIP_ENTRIES} entries can be skipped in one start`)
   .optional();
 const serverOptions = z.object({
   id: nodeIdSchema,
@@ -176,38 +176,38 @@ const serverOptions = z.object({
   routes: z.record(nodeIdSchema, addressSchema).optional(),
   clusterName: z
     .string()
-    .min(1, 'a cluster name is not empty')
-    .max(MAX_CLUSTER_NAME, `a cluster name has at most ${MAX_CLUSTER_NAME} characters`)
+    .min(1, 'a cluster name must not be empty')
+    .max(MAX_CLUSTER_NAME, `a cluster name must have at most ${MAX_CLUSTER_NAME} characters`)
     .optional(),
   store: z.looseObject(
     { open: callable, write: callable },
-    'a store is a LogStore, for instance new FileLogStore({ path })',
+    'a store must be a LogStore, for instance new FileLogStore({ path })',
   ),
   settings: settingSchema(NODE_SETTING_TABLE).optional(),
   serviceLimits: settingSchema(SERVICE_LIMIT_TABLE).optional(),
   holdLevel: z.boolean().optional(),
   skipEntries: skipEntriesSchema,
-  audit: z.string().min(1, 'audit is the path of a file').optional(),
-  logLevel: z.enum(LOG_LEVELS, 'logLevel is debug, info, warn or error').optional(),
+  audit: z.string().min(1, 'audit must be the path of a file').optional(),
+  logLevel: z.enum(LOG_LEVELS, 'logLevel must be debug, info, warn or error').optional(),
   tls: optionsSchema({
     key: z.string(),
     cert: z.string(),
     ca: z.string().optional(),
     serverName: serverNameSchema.optional(),
     peerCertificates: z
-      .enum(['id', 'address', 'any'], 'peerCertificates is id, address or any')
+      .enum(['id', 'address', 'any'], 'peerCertificates must be id, address or any')
       .optional(),
     clientCertificates: z
-      .enum(['required', 'optional'], 'clientCertificates is required or optional')
+      .enum(['required', 'optional'], 'clientCertificates must be required or optional')
       .optional(),
     joinToken: z
       .string()
-      .refine((token) => readToken(token) !== undefined, 'joinToken is not whole: copy all of it')
+      .refine((token) => readToken(token) !== undefined, 'joinToken is incomplete: copy all of it')
       .optional(),
   })
     .refine(
       ({ ca, clientCertificates }) => ca !== undefined || clientCertificates === undefined,
-      'clientCertificates goes with ca',
+      'clientCertificates requires ca',
     )
     .optional(),
 });
@@ -278,10 +278,12 @@ function ownAddress(
   }
   const address = advertise ?? named ?? options.listen;
   if (isAnyInterface(parseAddress(address).host)) {
-    throw invalid(`nobody can reach ${address}: set advertise to an address of this machine`);
+    throw invalid(
+      `peers cannot connect to ${address}: set advertise to an address of this machine`,
+    );
   }
   if (parseAddress(address).port === 0 && listen.port !== 0) {
-    throw invalid(`nobody can reach port 0: use ${listen.port} in ${address}`);
+    throw invalid(`peers cannot connect to port 0: use ${listen.port} in ${address}`);
   }
   return address;
 }
@@ -289,7 +291,9 @@ function ownAddress(
 function checkPeers(peers: ReadonlyMap<NodeId, string>, id: NodeId, listen: HostAndPort): void {
   if (peers.size > 0 && !peers.has(id)) {
     const names = [...peers.keys()].join(', ');
-    throw invalid(`peers names the founding nodes, this one included: ${id} is not in ${names}`);
+    throw invalid(
+      `peers must list the initial members, including this node: ${id} is not in ${names}`,
+    );
   }
   const owners = new Map<string, NodeId>();
   for (const [peer, address] of peers) {
@@ -307,11 +311,14 @@ function checkPeers(peers: ReadonlyMap<NodeId, string>, id: NodeId, listen: Host
 function checkSettings(settings: NodeSettings): NodeSettings {
   const { tickMs, heartbeatMs, electionTimeoutMs } = settings;
   if (heartbeatMs < tickMs) {
-    throw invalid(`heartbeatMs (${heartbeatMs}) is at least one tick, tickMs (${tickMs})`);
+    throw invalid(`heartbeatMs (${heartbeatMs}) must be at least one tick, tickMs (${tickMs})`);
   }
   if (electionTimeoutMs < 2 * heartbeatMs) {
     const rule = `at least twice heartbeatMs (${heartbeatMs})`;
-    throw invalid(`electionTimeoutMs (${electionTimeoutMs}) is ${rule}: or leaders are deposed`);
+    throw invalid(
+      `electionTimeoutMs (${electionTimeoutMs}) must be ${rule}, or followers start needless ` +
+        'elections',
+    );
   }
   // With longer ticks a leader's lease would end between two of them.
   return { ...settings, tickMs: Math.min(tickMs, electionTimeoutMs / 4) };
@@ -333,7 +340,7 @@ function checkLimits(
   const asked = limitsAt(FIRST_LEVEL, given ?? {});
   if (!fitInCommand(asked, settings.maxCommandBytes)) {
     const command = `settings.maxCommandBytes (${settings.maxCommandBytes})`;
-    throw invalid(`${command} does not hold a value of maxValueBytes (${limits.maxValueBytes})`);
+    throw invalid(`${command} is too small for a value of maxValueBytes (${limits.maxValueBytes})`);
   }
   return limits;
 }

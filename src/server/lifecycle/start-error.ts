@@ -7,15 +7,15 @@ export function checkNotAborted(signal: AbortSignal | undefined): void {
 }
 
 const SYSTEM_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
-  EADDRINUSE: ['address-in-use', 'something else listens there already'],
+  EADDRINUSE: ['address-in-use', 'another process is using that port'],
   EADDRNOTAVAIL: ['invalid-argument', 'listen is not an address of this machine'],
   ENOTFOUND: ['invalid-argument', 'the host of listen is unknown'],
   EACCES: ['data-directory', 'this user may not write there'],
   EPERM: ['data-directory', 'this user may not write there'],
   EROFS: ['data-directory', 'the file system is read-only'],
   ENOENT: ['data-directory', 'there is no such directory'],
-  ENOTDIR: ['data-directory', 'part of the path is no directory'],
-  EISDIR: ['data-directory', 'a directory stands where a file should be'],
+  ENOTDIR: ['data-directory', 'part of the path is not a directory'],
+  EISDIR: ['data-directory', 'the path is a directory, not a file'],
   ENOSPC: ['disk-full', 'the disk is full'],
 };
 

@@ -189,7 +189,7 @@ class Server implements RunningServer {
       // Ignore the error if `stop` has interrupted the start.
       if (this.#stopping !== undefined) return;
       const why = startError(error, undefined);
-      this.#environment.log('error', `it could not be re-installed: ${why.message}`);
+      this.#environment.log('error', `it could not be reinstalled: ${why.message}`);
       this.#instance.service.close();
       this.#fail(why);
     }
@@ -210,7 +210,10 @@ class Server implements RunningServer {
   async #reinstall(): Promise<void> {
     await this.#options.store.destroy();
     if (this.#stopping !== undefined) return;
-    this.#environment.log('info', 'the store is empty: waiting to be found by the cluster');
+    this.#environment.log(
+      'info',
+      'the store is empty: waiting for the cluster to contact this node',
+    );
     const { clusterId, membership } = this.#instance.node.status();
     const known = Object.entries(membership?.members ?? {});
     const members = new Map(known.map(([id, { address }]) => [id as NodeId, address]));

@@ -47,7 +47,7 @@ export function jobMetrics(view: RegistryView, now = 0): readonly Metric[] {
     ),
     gauge(
       'holdfast_schedule_overdue_seconds',
-      'The age of the oldest date of a schedule that no successful run has followed.',
+      'Time since the oldest scheduled date that has had no successful run.',
       samples(({ schedule }) =>
         schedule?.isRetired === false ? age(schedule.unmetSince ?? schedule.next) : undefined,
       ),

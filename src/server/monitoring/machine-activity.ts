@@ -66,7 +66,7 @@ export class MachineActivity implements HostedObserver {
 
   timerLost(machine: string, why: string): void {
     this.#failedTimers.add(machine);
-    this.#warn('a timer is gone without effect', () => byteStringToUtf8(why));
+    this.#warn('a timer was discarded, because its command failed', () => byteStringToUtf8(why));
   }
 
   timerPostponed(machine: string, why: string): void {
@@ -87,7 +87,7 @@ export class MachineActivity implements HostedObserver {
     if (error === undefined) {
       this.#environment.log(
         'info',
-        `machine ${machine} migrates to version ${version}: calls wait`,
+        `machine ${machine} is migrating to version ${version}: calls wait`,
       );
     } else {
       const what = `machine ${machine} cannot migrate to version ${version}`;
@@ -96,7 +96,7 @@ export class MachineActivity implements HostedObserver {
   }
 
   dateIsAhead(ms: number): void {
-    const what = `the date of machines is ${Math.round(ms / 1000)} s ahead of this node's clock`;
+    const what = `the machines' date is ${Math.round(ms / 1000)} s ahead of this node's clock`;
     const effect = 'schedules and timers with a date wait until the clock has caught up';
     const remedy = "Check the clocks: this one is behind, or an earlier leader's was ahead";
     const reset = 'In the second case `holdfast machine reset-date` ends the wait';
@@ -116,7 +116,7 @@ export class MachineActivity implements HostedObserver {
     const remedy = 'name the property in `state` again, and move its data with `migrate`';
     this.#environment.log(
       'warn',
-      `${what}, which this code does not name. They are kept: ${remedy}`,
+      `${what}, which this code does not declare. The data is kept: ${remedy}`,
     );
   }
 

@@ -64,6 +64,6 @@ export function describeStages(open: OpenCall, clock: CallTiming): string {
   const decided = request.type === 'propose' ? 'committed' : 'confirmed';
   return (
     `${queued}, ${decided} after ${ms(takenAt, decidedAt)}, applied after ` +
-    `${ms(decidedAt, doneAt)}, answered after ${ms(doneAt, clock.ticks)}`
+    `${ms(decidedAt, doneAt)}, responded after ${ms(doneAt, clock.ticks)}`
   );
 }

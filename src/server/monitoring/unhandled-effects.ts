@@ -63,7 +63,7 @@ export class UnhandledEffects {
       if (this.#logged.has(name)) continue;
       this.#logged.add(name);
       const remedy = 'call `node.machine(definition).effects(handler)` on every node';
-      const text = `effects of machine ${name} wait, and this node has no handler for them`;
+      const text = `effects of machine ${name} are pending, but this node has no handler for them`;
       environment.log('warn', `${text}: ${remedy}`);
     }
   }

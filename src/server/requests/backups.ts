@@ -46,9 +46,9 @@ export function checkBackup(
     return new HoldfastError('overloaded', `${text}: repeat the call in a moment`);
   }
   const text =
-    `this node has met no leader since its start, so it cannot tell whether ${entries} of its ` +
-    'log are committed. If no majority can come back, stop it, and use `holdfast recover` on its ' +
-    'data directory, which keeps them';
+    'this node has not reached a leader since its start, so it does not know whether ' +
+    `${entries} of its log are committed. If no majority can come back, stop it, and use ` +
+    '`holdfast recover` on its data directory, which keeps them';
   return new HoldfastError('no-quorum', text);
 }
 

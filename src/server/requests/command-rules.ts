@@ -93,13 +93,14 @@ export function checkForLog(
 }
 
 function needsCertificates(): HoldfastError {
-  const rule = 'without certificates, whoever reaches a replica can join the cluster and read all';
-  const remedy = 'deploy the replicas with tls and ca before access is closed';
+  const rule =
+    'without certificates, anyone who reaches a replica can join the cluster and read all data';
+  const remedy = 'deploy the replicas with tls and ca before you enable authentication';
   return new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
 }
 
 function tooEarly(needed: number, level: number): HoldfastError {
   const remedy = '`holdfast level` shows what it waits for';
-  const message = `this needs level ${needed}, and the cluster is at level ${level}; ${remedy}`;
+  const message = `this needs cluster level ${needed}, but it is at ${level}; ${remedy}`;
   return new HoldfastError('invalid-command', message);
 }

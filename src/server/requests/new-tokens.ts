@@ -17,6 +17,9 @@ export function checkNewToken(
   if (end === undefined || command?.type !== 'putLogin') return undefined;
   const { method, endsAt } = command.login;
   if (method.type !== 'token' || (endsAt > 0 && endsAt <= end.time)) return undefined;
-  const rule = 'a token cannot create one that outlasts it';
-  return new HoldfastError('denied', `${rule}: give the new token an earlier end (\`--expires\`)`);
+  const rule = 'a token cannot create another token that expires later';
+  return new HoldfastError(
+    'denied',
+    `${rule}: give the new token an earlier expiry (\`--expires\`)`,
+  );
 }

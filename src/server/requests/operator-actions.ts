@@ -49,7 +49,7 @@ export function nodeAction(request: Request): string | undefined {
   if (request.type === 'maintain') return MAINTAIN[request.action];
   if (request.type === 'examine') return diagnostic(request.diagnostic);
   if (request.type !== 'transfer') return undefined;
-  return request.to === '' ? 'hand leadership over' : `hand leadership to ${request.to}`;
+  return request.to === '' ? 'transfer leadership' : `transfer leadership to ${request.to}`;
 }
 
 /**
@@ -59,7 +59,7 @@ export function nodeAction(request: Request): string | undefined {
 function diagnostic(asked: Diagnostic): string | undefined {
   if (asked.type === 'profile') return `profile this node for ${asked.durationMs / 1000} s`;
   if (asked.type !== 'logLevel' || asked.level === undefined) return undefined;
-  return `log from level ${asked.level} on`;
+  return `set the log level to ${asked.level}`;
 }
 
 function memberChange(change: MemberChange): string {

@@ -93,7 +93,7 @@ export class RequestAdmission {
       // Without a leader the node cannot catch up, and the cause may be a lost majority.
       return this.#context.leaderAddress() === ''
         ? new HoldfastError('no-leader', 'this node knows no leader: a majority may be down')
-        : new HoldfastError('timeout', 'this node still applies its log; use another node');
+        : new HoldfastError('timeout', 'this node is still applying its log; use another node');
     }
     // A node that is still catching up may trust the certificate of a member removed since.
     const isMember = isRemote && this.#ends.login === NODE && request.type !== 'status';

@@ -130,7 +130,7 @@ export class RequestHandler implements RequestEnds {
       if (!this.#open.has(id) || this.#long.endWatch(open)) continue;
       this.#long.drop(open);
       const outcome = open.type === 'call' ? open.outcome : 'not-applied';
-      const message = 'the node stopped before it had an answer';
+      const message = 'the node stopped before it had a response';
       this.fail(id, new HoldfastError('stopped', message, { outcome }));
     }
     this.close();
@@ -144,7 +144,7 @@ export class RequestHandler implements RequestEnds {
     for (const [id, open] of this.#open.entries()) {
       this.#long.drop(open);
       if (open.type !== 'backup') continue;
-      const gone = new HoldfastError('connection-lost', 'the client is gone');
+      const gone = new HoldfastError('connection-lost', 'the client has disconnected');
       this.#context.undelivered(open, this.#error(id, gone), this.#client);
     }
     this.#open.clear();
@@ -284,5 +284,7 @@ function loginPeerOf(client: ConnectedClient): LoginPeer {
 }
 
 function cannotDiagnose(): Promise<string> {
-  return Promise.reject(new HoldfastError('invalid-argument', 'this node tells nothing more'));
+  return Promise.reject(
+    new HoldfastError('invalid-argument', 'diagnostics are unavailable on this node'),
+  );
 }

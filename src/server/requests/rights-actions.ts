@@ -37,7 +37,7 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
     case 'dropLogin': {
       const login = logins.get(command.id);
       const whose = login === undefined ? '' : ` of ${userOf(login.user)} by ${login.method.type}`;
-      return `end login ${command.id}${whose}`;
+      return `revoke credential ${command.id}${whose}`;
     }
     case 'setGuest':
       return accessAction(command.roles, rights);
@@ -47,8 +47,7 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
         maxKeys > 0 ? `${maxKeys} keys` : '',
         maxBytes > 0 ? `${maxBytes} bytes` : '',
       ];
-      const limit =
-        limitText.filter((one) => one !== '').join(' and ') || 'all that there is room for';
+      const limit = limitText.filter((one) => one !== '').join(' and ') || 'unlimited space';
       return `let keys that begin with ${shownBytes(prefix)} take ${limit}`;
     }
     default:
@@ -82,9 +81,9 @@ function userAction(user: User, rights: Rights): string {
 
 /** Describes a change of `guests`, the roles of unauthenticated clients. */
 function accessAction(guests: readonly number[], rights: Rights): string {
-  if (guests.includes(ROOT.id)) return 'open access';
-  if (guests.length === 0) return 'close access';
-  return `close access, and leave clients without a login ${rolesOf(guests, rights)}`;
+  if (guests.includes(ROOT.id)) return 'disable authentication';
+  if (guests.length === 0) return 'enable authentication';
+  return `enable authentication, and give anonymous clients ${rolesOf(guests, rights)}`;
 }
 
 function named(what: string, id: number, record: Pick<Role | User, 'name'> | undefined): string {
@@ -97,7 +96,9 @@ function rolesOf(ids: readonly number[], rights: Rights): string {
 }
 
 function allowed({ powers, grants }: Role): string {
-  return [...grants.map(grantText), ...powers.map((power) => `use the right ${power}`)].join(', ');
+  return [...grants.map(grantText), ...powers.map((power) => `use the permission ${power}`)].join(
+    ', ',
+  );
 }
 
 function grantText(grant: Grant): string {

@@ -124,8 +124,8 @@ export class UserLimiter {
       requests < maxPendingCommands - this.#all.requests &&
       requestBytes + bytes <= maxPendingBytes - this.#all.requestBytes;
     if (hasCapacity) return undefined;
-    const held = `${requests} requests of ${requestBytes} bytes under way at this node`;
-    const rule = 'and may not have more than is left for others';
+    const held = `${requests} requests of ${requestBytes} bytes in flight at this node`;
+    const rule = 'which is its fair share of the capacity';
     return overloaded(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
   }
 
@@ -190,7 +190,7 @@ export class UserLimiter {
 
   #nameOf(id: number): string {
     const user = this.#userOf(id);
-    return user === undefined ? 'clients without a login' : `user ${shownBytes(user.name)}`;
+    return user === undefined ? 'anonymous clients' : `user ${shownBytes(user.name)}`;
   }
 }
 

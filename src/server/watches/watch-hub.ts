@@ -173,7 +173,7 @@ export class WatchHub {
   }
 
   /** Ends every watch because the node stops serving, and reports the revision to resume from. */
-  stop(why = 'the node stops'): void {
+  stop(why = 'the node is stopping'): void {
     for (const watcher of this.#watchers) {
       this.#end(watcher, 'stopped', `${why}; resume the watch at another node`);
     }
@@ -327,7 +327,7 @@ export class WatchHub {
     if (payload === undefined) {
       watcher.next = chunk.through + 1;
       const limit = this.#options.maxPayloadBytes;
-      const message = `revision ${chunk.through} changed more than fits in ${limit} bytes`;
+      const message = `revision ${chunk.through} has more changes than fit in ${limit} bytes`;
       this.#end(watcher, 'overrun', `${message}; read the range again and watch from there`);
       return false;
     }
@@ -365,7 +365,7 @@ export class WatchHub {
 
   #authorize(watcher: Watcher): boolean {
     if (watcher.isAllowed()) return true;
-    this.#end(watcher, 'stopped', 'its client may no longer read all of its range');
+    this.#end(watcher, 'stopped', 'the client may no longer read the watched range');
     return false;
   }
 

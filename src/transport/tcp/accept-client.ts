@@ -5,7 +5,8 @@ import { rejectInbound, type Introduction } from './inbound-handshake.ts';
 import type { ClientConnection } from './options.ts';
 
 const NO_CLIENTS =
-  'this node serves no clients: it runs a state machine of its own; ask the program it is part of';
+  'this node serves no clients: it runs a custom state machine, which only its own program can ' +
+  'call';
 
 /** Passes a client to `onClient`, or rejects it if its hello is not acceptable. */
 export function acceptClient(
@@ -16,7 +17,7 @@ export function acceptClient(
   const { socket, hello, decoder, remote } = introduction;
   const checked = checkHello(hello, clusterName, onClient !== undefined);
   if ('reason' in checked) {
-    rejectInbound(introduction, checked, `refused a client from ${remote}: ${checked.reason}`);
+    rejectInbound(introduction, checked, `rejected a client from ${remote}: ${checked.reason}`);
   } else {
     onClient?.({ socket, hello: checked, version: hello.version, decoder });
   }
@@ -33,6 +34,6 @@ function checkHello(
     return checkClient(hello, clusterName) ?? hello;
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
-    return { code: 'wrong-version', reason: `unreadable hello: ${error.message}` };
+    return { code: 'wrong-version', reason: `malformed handshake: ${error.message}` };
   }
 }

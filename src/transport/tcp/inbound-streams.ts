@@ -65,7 +65,7 @@ export class InboundStreams {
       peer = decodeIdentity(hello.payload, hello.version);
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
-      const reason = `unreadable identity: ${error.message}`;
+      const reason = `malformed peer identity: ${error.message}`;
       this.#reject(introduction, remote, 'a peer', { code: 'wrong-version', reason });
       return;
     }
@@ -110,7 +110,7 @@ export class InboundStreams {
 
   #reject(introduction: Introduction, source: string, who: string, rejection: Rejection): void {
     const { socket, hello, remote } = introduction;
-    this.#options.notices.log(source, `refused ${who} from ${remote}: ${rejection.reason}`);
+    this.#options.notices.log(source, `rejected ${who} from ${remote}: ${rejection.reason}`);
     connectionOf(socket).reject();
     rejectHello(socket, hello, rejection);
   }
@@ -222,7 +222,7 @@ export class InboundStreams {
         cancel = environment.setTimer(untilCheck(environment, intervalMs), check);
         return;
       }
-      connectionOf(socket).cut('idle', `silent for ${silentIntervals * intervalMs} ms`);
+      connectionOf(socket).cut('idle', `no data for ${silentIntervals * intervalMs} ms`);
     };
     let cancel = environment.setTimer(untilCheck(environment, intervalMs), check);
     return () => cancel();

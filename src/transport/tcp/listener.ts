@@ -114,7 +114,7 @@ export class Listener implements Acceptor {
 
   #rejectCertificate(connection: TrackedConnection, fault: string): void {
     const { socket, host } = connection;
-    const rule = "this port wants one signed by the cluster's authority";
+    const rule = "this port requires one signed by the cluster's CA";
     const reason = `your certificate ${fault}: ${rule}`;
     const page = `${reason}\n${BROWSER_REMEDY}\n`;
     connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);

@@ -46,7 +46,7 @@ export interface OutboundOptions {
   readonly lost: (cause: 'closed' | 'overflow') => void;
 }
 
-const HAS_DUPLICATE = 'another process on its store is connected';
+const HAS_DUPLICATE = 'another process with the same store is connected';
 
 type State =
   | { readonly type: 'stopped' }
@@ -235,7 +235,7 @@ export class OutboundStream {
     // These listeners stay for the socket's lifetime. That is harmless, since `giveUp` does nothing
     // once the hello was sent.
     socket.on('error', (error) => giveUp(failureText(error)));
-    socket.on('close', () => giveUp('connection closed while it was being made'));
+    socket.on('close', () => giveUp('connection closed during the handshake'));
   }
 
   #isDialing(socket: Socket): boolean {
@@ -278,14 +278,14 @@ export class OutboundStream {
       return;
     }
     if (result.type === 'refused') {
-      this.#retryLater(`refused this node: ${result.reason}`, limits.rejectedRetryMs);
+      this.#retryLater(`rejected this node: ${result.reason}`, limits.rejectedRetryMs);
       this.#options.handlers.refused(result);
       return;
     }
     const verdict = this.#verify(socket, result.payload, result.version);
     if (verdict.type === 'refused') {
       socket.on('error', () => undefined).destroy();
-      this.#retryLater(`refused by this node: ${verdict.reason}`, limits.rejectedRetryMs);
+      this.#retryLater(`rejected by this node: ${verdict.reason}`, limits.rejectedRetryMs);
       return;
     }
     this.#open(socket, result, verdict.peer);
@@ -313,7 +313,7 @@ export class OutboundStream {
       return unsound === undefined ? { type: 'fits', peer } : { ...unsound, type: 'refused' };
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
-      return { type: 'refused', reason: `unreadable identity: ${error.message}` };
+      return { type: 'refused', reason: `malformed peer identity: ${error.message}` };
     }
   }
 
@@ -363,7 +363,7 @@ export class OutboundStream {
     const { missedPings, pingIntervalMs } = this.#options.limits;
     if (this.#pending >= missedPings) {
       state.socket.destroy();
-      this.#closed(state.socket, `no sign of life for ${missedPings * pingIntervalMs} ms`);
+      this.#closed(state.socket, `no response for ${missedPings * pingIntervalMs} ms`);
       return;
     }
     // The peer responds to any bytes, so a stream needs a ping only after a silent interval.

@@ -131,7 +131,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     if (this.#rule === undefined) return undefined;
     // Require a certificate here, since the listener may admit clients without one.
     const certificate = this.#options.peerCertificate(connection);
-    if (certificate === undefined) return rejection('a node needs a certificate, and shows none');
+    if (certificate === undefined)
+      return rejection('a node must present a certificate, but this one sent none');
     if (this.#rule === 'any') return undefined;
     if (this.#hasOwnNames(certificate)) return undefined;
     const address =
@@ -154,7 +155,9 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     if (!isNamed) {
       const wanted =
         this.#rule === 'id' ? `'${peer.id}'` : `the host of ${address ?? peer.address}`;
-      return rejection(`a node's certificate names it, this one does not name ${wanted}; ${token}`);
+      return rejection(
+        `a node's certificate must name it, but this one does not name ${wanted}; ${token}`,
+      );
     }
     if (this.#isJoining) {
       return rejection(`this node's join token is not for the cluster of '${peer.id}'`);
@@ -255,7 +258,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       this.#options.reliesOnToken(id, token.by);
       return undefined;
     }
-    return "its join token is over, by this node's clock: it is valid for an hour";
+    return "its join token has expired, by this node's clock: it is valid for an hour";
   }
 
   /**

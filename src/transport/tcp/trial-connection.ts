@@ -50,7 +50,7 @@ export function tryConnection(trial: Trial): Promise<string | undefined> {
       const rejection = verifier.check(peer, socket!);
       if (rejection === undefined)
         offer(socket!, trial, (response) => end(rejectionIn(response, peer)));
-      else end(`this node refuses ${peer.id}: ${rejection.reason}`);
+      else end(`this node rejects ${peer.id}: ${rejection.reason}`);
     };
     try {
       socket = dial(address, tls, connected).on('error', (error) => failed(failureText(error)));
@@ -77,5 +77,5 @@ function offer(
 
 function rejectionIn(response: HelloResult, { id }: PeerIdentity): string | undefined {
   const isOfCertificate = response.type === 'refused' && response.code === 'wrong-certificate';
-  return isOfCertificate ? `${id} refuses this node: ${response.reason}` : undefined;
+  return isOfCertificate ? `${id} rejects this node: ${response.reason}` : undefined;
 }

@@ -156,7 +156,7 @@ function decodeEdited(changed: Partial<Membership>, from = '', to = ''): Members
 
 test('[RAFT-11] bytes that contradict themselves are rejected', () => {
   assert.throws(() => decodeEdited({}, '\x01c', '\x01b'), /out of order/);
-  assert.throws(() => decodeEdited({}, '\x01c', '\x01d'), /not those named/);
+  assert.throws(() => decodeEdited({}, '\x01c', '\x01d'), /do not match its voters/);
   assert.throws(() => decodeEdited({ promotable: ids('a') }), /only learners/);
   // The bytes begin with the version and the level.
   assert.throws(() => decodeEdited({ level: 2 }, '\x03\x02', '\x03\x03'), /version 3 at level 3/);

@@ -356,36 +356,36 @@ class MemoryLink {
     const theirView = { own: peer, peer: own, expected: undefined };
     const theirRejection = checkPeer({ ...theirView, admit: (one) => theirs.admit(one) });
     if (theirRejection !== undefined) {
-      target.rejected(own.id, `refused '${own.id}': ${theirRejection.reason}`);
-      return `refused this node: ${theirRejection.reason}`;
+      target.rejected(own.id, `rejected '${own.id}': ${theirRejection.reason}`);
+      return `rejected this node: ${theirRejection.reason}`;
     }
     const rival = this.#network.rivalOf(own, target);
     if (rival !== undefined) {
       const present = rival.identity!;
       if (theirs.staysConnected(present, own)) {
         const { reason, code } = duplicateNodeRejection(own);
-        target.rejected(own.id, `refused '${own.id}': ${reason}`);
+        target.rejected(own.id, `rejected '${own.id}': ${reason}`);
         this.#handlers.refused({ reason, code });
-        return `refused this node: ${reason}`;
+        return `rejected this node: ${reason}`;
       }
       theirs.notice(duplicateNodeRejection(present).reason);
       rival.lost();
     }
     const unsound = theirs.refuseStore(own);
     if (unsound !== undefined) {
-      target.rejected(own.id, `refused '${own.id}': ${unsound.reason}`);
+      target.rejected(own.id, `rejected '${own.id}': ${unsound.reason}`);
       this.#handlers.refused(unsound);
-      return `refused this node: ${unsound.reason}`;
+      return `rejected this node: ${unsound.reason}`;
     }
     target.admitted(own.id);
     const ownView = { own, peer, expected: { id: this.id, address: this.address } };
     const rejection = checkPeer({ ...ownView, admit: (one) => this.#handlers.admit(one) });
-    if (rejection !== undefined) return `refused by this node: ${rejection.reason}`;
+    if (rejection !== undefined) return `rejected by this node: ${rejection.reason}`;
     const self = this.#network.at(own.address);
     const hasRival = self !== undefined && this.#network.rivalOf(peer, self) !== undefined;
     if (hasRival) return 'another process on its store is connected';
     const older = this.#handlers.refuseStore(peer);
-    return older === undefined ? undefined : `refused by this node: ${older.reason}`;
+    return older === undefined ? undefined : `rejected by this node: ${older.reason}`;
   }
 
   #fail(line: string): void {

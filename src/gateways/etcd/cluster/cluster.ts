@@ -70,7 +70,7 @@ function memberAdd(): Promise<never> {
 }
 
 function memberUpdate(): Promise<never> {
-  return reject('a member announces its address itself: restart it with another `--listen`');
+  return reject('a member advertises its own address: restart it with another `--listen`');
 }
 
 function reject(text: string): Promise<never> {

@@ -68,7 +68,7 @@ async function alarm(
 ): Promise<Draft<'AlarmResponse'>> {
   if (action !== ALARM.get) await requireOperator(client);
   if (action === ALARM.activate) {
-    const text = 'etcdserver: the cluster raises its alarms itself';
+    const text = 'etcdserver: alarms cannot be raised manually';
     throw new StatusError(StatusCode.failedPrecondition, text);
   }
   const report = client.node.status();
@@ -113,6 +113,6 @@ async function downgrade(
 ): Promise<Draft<'DowngradeResponse'>> {
   await requireOperator(client);
   if (action === CANCEL_DOWNGRADE) throw etcdError('noDowngrade');
-  const text = 'etcdserver: a cluster cannot go back to an earlier version';
+  const text = 'etcdserver: a cluster cannot be downgraded';
   throw new StatusError(StatusCode.failedPrecondition, text);
 }

@@ -53,7 +53,7 @@ class Backup {
   async begun(): Promise<BackupOrigin> {
     const first = await this.#next();
     if (first.type === 'backupStarted') return first.origin;
-    throw new HoldfastError('internal', `a backup was answered with ${first.type}`);
+    throw new HoldfastError('internal', `unexpected response to a backup request: ${first.type}`);
   }
 
   async *chunks(): AsyncGenerator<Uint8Array> {

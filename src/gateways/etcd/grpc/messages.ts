@@ -109,7 +109,10 @@ export class MessageReader {
 
   #check(): void {
     if (this.#bytes[this.#start] !== 0) {
-      throw new StatusError(StatusCode.unimplemented, 'grpc: compressed messages are not read');
+      throw new StatusError(
+        StatusCode.unimplemented,
+        'grpc: compressed messages are not supported',
+      );
     }
     if (this.#length <= this.#maxBytes) return;
     const text = `grpc: received message larger than max (${this.#length} vs. ${this.#maxBytes})`;

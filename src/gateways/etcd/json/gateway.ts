@@ -9,7 +9,7 @@ import { JsonConnection } from './json-connection.ts';
 import { jsonMethodAt, type JsonMethod } from './paths.ts';
 import { ObjectSplitter } from './values.ts';
 
-const NO_WEBSOCKETS = 'there are no WebSockets: send POST, whose body may be a stream of JSON';
+const NO_WEBSOCKETS = 'WebSockets are not supported: send POST, whose body may be a stream of JSON';
 
 /** Converts HTTP requests to gRPC calls. The connections belong to the HTTP server. */
 export class JsonGateway {

@@ -200,7 +200,7 @@ function writeValue(field: JsonField, value: unknown, text: TextParts): void {
 
 function parsed(bytes: Uint8Array, maxValues: number): unknown {
   if (bytes.length <= MAX_BLANK_BYTES && bytes.every((byte) => byte <= SPACE)) return {};
-  if (!isUtf8(bytes)) throw malformed('the body is no UTF-8');
+  if (!isUtf8(bytes)) throw malformed('the body is not valid UTF-8');
   try {
     return parseBoundedJson(bytes, { ...BOUNDS, maxValues });
   } catch (error) {

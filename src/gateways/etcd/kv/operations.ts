@@ -156,12 +156,13 @@ function resultOf<Type extends IndexedOpResult['type']>(
   type: Type,
   result: IndexedOpResult | undefined,
 ): Extract<IndexedOpResult, { type: Type }> {
-  if (result?.type !== type) throw new TypeError(`${String(result?.type)} in place of ${type}`);
+  if (result?.type !== type) throw new TypeError(`${String(result?.type)} instead of ${type}`);
   return result as Extract<IndexedOpResult, { type: Type }>;
 }
 
 function viewIn(result: IndexedOpResult | undefined): KeyView {
-  if (result === undefined || !('view' in result)) throw new TypeError('no view of a key');
+  if (result === undefined || !('view' in result))
+    throw new TypeError('unexpected response without a key');
   return result.view;
 }
 

@@ -30,8 +30,7 @@ export async function rangeStream(
     return send({ range_response: await smallRange(client, request, TIMEOUT_MS) });
   }
   if (query.select !== undefined) {
-    const text =
-      'etcdserver: streams of ranges have no order and no bounds of revisions: use Range';
+    const text = 'etcdserver: RangeStream supports neither sorting nor revision filters: use Range';
     throw new StatusError(StatusCode.unimplemented, text);
   }
   const consistency = request.serializable ? 'local' : 'linearizable';

@@ -3,7 +3,7 @@ import { SMALL_MESSAGE_BYTES } from '../../../connections/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import type { ClientConnection, RangeReader } from './etcd-node.ts';
 
-const LOST = 'etcdserver: the node could not keep the revision of this response: try again';
+const LOST = 'etcdserver: the revision of this response is no longer available: try again';
 
 /** The resources of one call until its response is sent. Closing the scope rejects every wait. */
 export class CallScope {

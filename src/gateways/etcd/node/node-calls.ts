@@ -37,7 +37,7 @@ import { etcdError } from '../api/index.ts';
 import { NO_SESSION, type Author } from './authors.ts';
 import type { EtcdEnvironment } from './environment.ts';
 
-const GONE = 'the client is gone';
+const GONE = 'the client has disconnected';
 
 type WithoutId<One> = One extends unknown ? Omit<One, 'id'> : never;
 /** A request before it has its id. */

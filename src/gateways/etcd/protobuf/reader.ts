@@ -54,7 +54,7 @@ export class FieldReader {
       value |= BigInt(byte & BITS) << BigInt(7 * group);
       if (byte < MORE) return BigInt.asIntN(64, value);
     }
-    throw new MalformedBytesError('a number takes more than ten bytes');
+    throw new MalformedBytesError('a varint is longer than ten bytes');
   }
 
   /** Reads a length-delimited value, and returns it as a view. */

@@ -114,7 +114,7 @@ class UnaryHandler implements CallHandler {
 
   halfClosed(): void {
     // Fail a call whose client sent no complete message. After a response, `end` has no effect.
-    this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
+    this.#any.call.end({ code: StatusCode.internal, message: 'grpc: incomplete message' });
   }
 
   closed(): void {

@@ -79,7 +79,7 @@ class OneRequest<Request, Response> implements StreamReceiver<Request> {
 
   halfClosed(): void {
     if (this.#hasBegun) return;
-    this.#sink.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
+    this.#sink.end({ code: StatusCode.internal, message: 'grpc: incomplete message' });
   }
 
   closed(): void {

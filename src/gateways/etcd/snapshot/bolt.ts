@@ -47,7 +47,7 @@ const PageType = { branch: 1, leaf: 2 } as const;
  * @throws MalformedBytesError
  */
 export function readMeta(file: RandomAccess): BoltMeta {
-  if (file.size < HEADER_BYTES + META_BYTES) throw new MalformedBytesError('it is cut off');
+  if (file.size < HEADER_BYTES + META_BYTES) throw new MalformedBytesError('it is truncated');
   const meta = file.read(HEADER_BYTES, META_BYTES);
   if (fnv1a(meta.subarray(0, CHECKSUM_AT)) !== meta.readBigUInt64LE(CHECKSUM_AT)) {
     throw damaged(0, 'its checksum does not match its contents');
@@ -98,7 +98,7 @@ export class BoltDatabase {
   }
 
   *#below(id: number, depth: number, seen: Set<number>): Generator<BoltEntry> {
-    if (seen.has(id) || depth > MAX_DEPTH) throw damaged(id, 'the pages form no tree');
+    if (seen.has(id) || depth > MAX_DEPTH) throw damaged(id, 'the pages do not form a tree');
     seen.add(id);
     const page = this.#page(id);
     if (page.readUInt16LE(8) !== PageType.branch) {

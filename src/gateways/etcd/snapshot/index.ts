@@ -41,12 +41,15 @@ export async function readEtcdSnapshot(
 
 function checkSchema(database: BoltDatabase): void {
   if (!database.has('key') || !database.has('meta')) {
-    throw new MalformedBytesError("it is a database of bbolt without etcd's buckets");
+    throw new MalformedBytesError("it is a bbolt database without etcd's buckets");
   }
   const version = database.get('meta', 'storageVersion')?.toString('latin1', 0, 32);
   if (version === undefined || KNOWN_SCHEMA.test(version)) return;
   const remedy = 'downgrade etcd to 3.6 first, or copy its keys with `etcdctl make-mirror`';
-  throw new HoldfastError('wrong-version', `it is of etcd ${version}, not 3.4 to 3.6: ${remedy}`);
+  throw new HoldfastError(
+    'wrong-version',
+    `it was written by etcd ${version}, not 3.4 to 3.6: ${remedy}`,
+  );
 }
 
 function readLeases(database: BoltDatabase): ImportedLease[] {

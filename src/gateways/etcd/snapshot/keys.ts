@@ -34,7 +34,9 @@ export function readKeys(database: BoltDatabase): Pick<ImportedState, 'keys' | '
       throw new MalformedBytesError(`the key of revision ${revision} names another revision`);
     }
     if (stored.version < 1 || stored.create_revision < 1) {
-      throw new MalformedBytesError(`the key of revision ${revision} lacks its version or origin`);
+      throw new MalformedBytesError(
+        `the key of revision ${revision} lacks its version or create revision`,
+      );
     }
     latest.set(key, {
       key,
@@ -56,5 +58,5 @@ export function readKeys(database: BoltDatabase): Pick<ImportedState, 'keys' | '
 function revisionIn(bytes: Buffer): number {
   const revision = bytes.length < REVISION_BYTES ? NaN : Number(bytes.readBigUInt64BE());
   if (Number.isSafeInteger(revision)) return revision;
-  throw new MalformedBytesError(`${bytes.toString('hex', 0, 32)} is no revision below 2^53`);
+  throw new MalformedBytesError(`${bytes.toString('hex', 0, 32)} is not a revision below 2^53`);
 }

@@ -41,7 +41,7 @@ function checkedHash(file: RandomAccess, databaseBytes: number): Uint8Array {
     const remedy = 'a copy of member/snap/db may lack writes, so use `etcdctl snapshot save`';
     throw new MalformedBytesError(`the SHA-256 at its end is missing: ${remedy}`);
   }
-  if (file.size < expected) throw new MalformedBytesError(`it is cut off: ${sizes}`);
+  if (file.size < expected) throw new MalformedBytesError(`it is truncated: ${sizes}`);
   const end = file.size - HASH_BYTES;
   const hash = createHash('sha256');
   for (let at = 0; at < end; at += BLOCK_BYTES) {
@@ -92,7 +92,7 @@ async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess
     if (size <= MAX_SURPLUS_BYTES) continue;
     const { pages, pageBytes } = (meta ??= readMeta({ size, read }));
     if (size > pages * pageBytes + MAX_SURPLUS_BYTES)
-      throw new MalformedBytesError('there is more after the end');
+      throw new MalformedBytesError('it has trailing data');
   }
   return { size, read };
 }

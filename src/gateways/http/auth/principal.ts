@@ -96,7 +96,7 @@ export class Principals {
       if (!(error instanceof HoldfastError) || !ENDED.has(error.code)) throw error;
       // Clear the cookie, so that an open page does not keep sending it.
       const headers = { 'set-cookie': cookieFor(this.#cookie, '', 0, request) };
-      throw new HttpError(401, 'your login has ended: log in again', headers);
+      throw new HttpError(401, 'your credential expired or was revoked: log in again', headers);
     }
   }
 
@@ -107,14 +107,17 @@ export class Principals {
   #localLogin(cookie: string, logins: HttpLogins): number {
     const login = this.#local.find(cookie);
     if (login !== undefined && logins.accessOf(login) !== undefined) return login;
-    throw new HoldfastError('invalid-argument', 'this cookie has ended, or is of another node');
+    throw new HoldfastError(
+      'invalid-argument',
+      'this cookie has expired, or was issued by another node: log in again',
+    );
   }
 
   /** Handles `POST /login`. `body` is an unvalidated `LoginBody`. */
   async enter(request: HttpRequest, body: unknown): Promise<Reply> {
     const { user: name, password } = Object(body) as Record<string, unknown>;
     if (typeof name !== 'string' || typeof password !== 'string') {
-      throw new HttpError(400, 'the body has user and password, both text');
+      throw new HttpError(400, 'the body must have the strings user and password');
     }
     const { logins, spare } = this.#node;
     if (spare !== undefined) throw spareError();
@@ -196,5 +199,5 @@ function rejectionFor({ isOpen }: HttpLogins): HttpError {
 }
 
 export function loginError(): HttpError {
-  return new HttpError(401, 'this cluster shows itself to its users only: log in');
+  return new HttpError(401, 'this cluster requires authentication: log in');
 }

@@ -56,7 +56,7 @@ function secretOf(authorization: string): SentSecret {
   if (scheme.toLowerCase() !== 'basic' || bytes.indexOf(':') < 1) {
     throw new HttpError(
       401,
-      'Authorization is Basic with user and password, or Bearer with a token',
+      'the Authorization header must be Basic with user and password, or Bearer with a token',
     );
   }
   const secret = passwordSecret(bytes.toString());

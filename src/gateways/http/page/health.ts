@@ -35,7 +35,7 @@ export function headlineOf(view: ClusterView): Headline {
     return {
       severity: 'warn',
       title: `${node} is not ready`,
-      sentence: `It waits: ${lineText(waitsFor)}.`,
+      sentence: `Reason: ${lineText(waitsFor)}.`,
     };
   }
   if (view.isSpare === true) {
@@ -58,7 +58,7 @@ function nodesHeadline(view: ClusterView): Headline {
   const majority = Math.floor(voters.length / 2) + 1;
   const leader = view.nodes.find(({ id }) => id === view.leader);
   if (view.removed === true) {
-    const sentence = 'Its cluster goes on without it. Open the page of another node.';
+    const sentence = 'Its cluster continues without it. Open the page of another node.';
     return {
       severity: 'warn',
       title: `${lineText(view.node)} was removed from the cluster`,
@@ -68,19 +68,23 @@ function nodesHeadline(view: ClusterView): Headline {
   if (leader === undefined) {
     const why =
       responding < majority
-        ? `Of ${plural(voters.length, 'node')} ${responding} can be reached; it takes ${majority}.`
+        ? `${responding} of ${voters.length} voters can be reached; a quorum needs ${majority}.`
         : 'An election is under way.';
-    return { severity: 'bad', title: 'No leader', sentence: `Nothing can be written. ${why}` };
+    return { severity: 'bad', title: 'No leader', sentence: `No writes are possible. ${why}` };
   }
-  const leads = `${lineText(leader.id)} leads in term ${countText(leader.term)}.`;
+  const leads = `${lineText(leader.id)} is the leader in term ${countText(leader.term)}.`;
   if (lost.length > 0) {
-    const title = `${namesOf(lost)} ${lost.length === 1 ? 'does' : 'do'} not answer`;
+    const title = `${namesOf(lost)} ${lost.length === 1 ? 'does' : 'do'} not respond`;
     const spare = responding - majority;
     const rest =
       spare > 0
         ? `${plural(spare, 'more node')} may fail.`
-        : 'If one more node fails, nothing can be written.';
-    return { severity: 'warn', title, sentence: `${leads} The cluster still works. ${rest}` };
+        : 'If one more node fails, no writes are possible.';
+    return {
+      severity: 'warn',
+      title,
+      sentence: `${leads} The cluster is still available. ${rest}`,
+    };
   }
   const ill = view.nodes.filter((node) => problemOf(node, view.nodes) !== '');
   if (ill.length > 0) {
@@ -93,7 +97,8 @@ function nodesHeadline(view: ClusterView): Headline {
     const sentence = `${nearLimits.map(lineText).join(', ')}.`;
     return { severity: 'warn', title: 'Some limits are nearly reached', sentence };
   }
-  const title = view.nodes.length === 1 ? 'The node works' : `All ${view.nodes.length} nodes work`;
+  const title =
+    view.nodes.length === 1 ? 'The node is healthy' : `All ${view.nodes.length} nodes are healthy`;
   return { severity: 'good', title, sentence: leads };
 }
 
@@ -103,7 +108,9 @@ function sessionsHeadline({ open, limit, most }: SessionUse): Headline {
     most === undefined
       ? ''
       : `, ${countText(most.sessions)} of them by ${lineText(most.name)} on ${lineText(most.host)}`;
-  const next = isFull ? 'No client can take a lock.' : 'Once all are, no client can take a lock.';
+  const next = isFull
+    ? 'No client can acquire a lock.'
+    : 'At the limit, no client can acquire a lock.';
   return {
     severity: isFull ? 'bad' : 'warn',
     title: isFull ? 'All sessions are in use' : 'Sessions are nearly used up',
@@ -123,14 +130,14 @@ export function entriesBehind(node: NodeView, nodes: readonly NodeView[]): numbe
 
 /** What is wrong with a node; '' if nothing is. */
 export function problemOf(node: NodeView, nodes: readonly NodeView[]): string {
-  if (!node.reachable) return node.problem ?? 'does not answer';
+  if (!node.reachable) return node.problem ?? 'does not respond';
   if (node.unhealthy !== undefined && node.unhealthy !== '') return node.unhealthy;
   const behind = entriesBehind(node, nodes);
   if (behind > FAR_BEHIND) return `is ${plural(behind, 'entry', 'entries')} behind`;
   const { stateBytes = 0, stateLimitBytes } = node;
   if (stateLimitBytes !== undefined && stateBytes > stateLimitBytes * NEARLY_FULL) {
     const share = Math.round((stateBytes / stateLimitBytes) * 100);
-    return `has ${share} % of the memory for its state in use`;
+    return `uses ${share} % of its memory limit for the state`;
   }
   return node.certificate ?? '';
 }

@@ -111,7 +111,8 @@ export class KeyDetails implements Details {
     const at = route.at ?? now;
     const by = client === undefined ? `a client of node ${lineText(node)}` : clientText(client);
     const ends = expiresAt === undefined ? '' : `in ${durationText(expiresAt - at)}`;
-    const owner = session === undefined ? '' : `session ${session}, whose end deletes the key`;
+    const owner =
+      session === undefined ? '' : `session ${session}, which deletes the key when it ends`;
     return facts([
       ['Changed', `${pointInTimeText(changedAt, at)}, ${agoText(changedAt, at)}`],
       ['By', by],
@@ -164,7 +165,7 @@ export class KeyDetails implements Details {
   async save(): Promise<void> {
     const value = valueOf({ text: this.#editor.value, form: this.#form });
     if (value === undefined) {
-      this.#showMessage('This is no hexadecimal: it takes pairs of the digits 0 to 9 and a to f.');
+      this.#showMessage('Invalid hexadecimal: enter pairs of the digits 0 to 9 and a to f.');
       return;
     }
     const write: KeyWrite = { key: this.#key, value, modRevision: this.#base };
@@ -219,11 +220,11 @@ function rowsOf(text: string): number {
   return lines.reduce((rows, line) => rows + 1 + Math.floor(line.length / ROW_LENGTH), 0);
 }
 
-const HEX = 'The value is no plain text. It is shown as bytes in hexadecimal.';
+const HEX = 'The value is not plain text. It is shown as bytes in hexadecimal.';
 
 function rejectionText(error: unknown): string {
   if (error instanceof NoResponse) {
-    return 'The node did not answer, so the change may have been made or not. Look at the value.';
+    return 'The node did not respond, so the change may have been applied. Check the value.';
   }
   if (!(error instanceof Rejection)) throw error;
   return `Not saved: ${error.message}`;

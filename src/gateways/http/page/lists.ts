@@ -90,7 +90,7 @@ export const LISTS: Readonly<Record<Tab, List>> = {
   keys: {
     label: 'Keys',
     columns: ['Key', 'Value', 'Size', 'Changed', 'By'],
-    placeholder: 'Find a part of a key',
+    placeholder: 'Search keys',
     isFeed: false,
     load: loadKeys,
     emptyText: ({ search, prefix }) =>
@@ -102,7 +102,7 @@ export const LISTS: Readonly<Record<Tab, List>> = {
     placeholder: '',
     isFeed: true,
     load: loadChanges,
-    emptyText: () => 'Nothing has changed in the part of the past that history still has.',
+    emptyText: () => 'Nothing has changed within the retained history.',
   },
 };
 
@@ -203,8 +203,8 @@ const CHANGES: Readonly<Record<ChangeView['type'], string>> = {
   delete: 'deleted',
   locked: 'locked',
   unlocked: 'unlocked',
-  waits: 'is waited for',
-  left: 'no longer waited for',
+  waits: 'waiter added',
+  left: 'waiter left',
   delayed: 'kept by its lock delay',
 };
 const CAUSES: Readonly<Record<ChangeView['cause'], string>> = {
@@ -268,7 +268,7 @@ async function loadMachines(): Promise<ListPage<Entry>> {
   const items = machines
     .filter(({ version }) => version > 0)
     .map(({ name, timers, effects = 0, deadLetters = 0, divergedAt }): Entry => {
-      const title = divergedAt === undefined ? name : `${name}: results differ`;
+      const title = divergedAt === undefined ? name : `${name}: diverged`;
       const cells = [title, ...[timers, effects, deadLetters].map(countText)];
       const isWell = deadLetters === 0 && divergedAt === undefined;
       return { id: name, tone: isWell ? '' : 'failing', cells: () => cells };

@@ -53,7 +53,7 @@ function whoText({ name, canLogOut }: UserView): Child[] {
 }
 
 function seesText(names: readonly Text[]): string {
-  return `You see what you may read: ${names.map(nameText).join(', ')}`;
+  return `You see only what you may read: ${names.map(nameText).join(', ')}`;
 }
 
 async function logOut(): Promise<void> {
@@ -74,7 +74,7 @@ async function problemOf(response: Promise<void>): Promise<string> {
     return '';
   } catch (error) {
     if (error instanceof Rejection) return error.message;
-    if (error instanceof NoResponse) return 'The node did not answer. Try again.';
+    if (error instanceof NoResponse) return 'The node did not respond. Try again.';
     throw error;
   }
 }

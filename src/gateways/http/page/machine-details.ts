@@ -80,7 +80,9 @@ export class MachineDetails implements Details {
     );
     const items = this.#view?.items.map((item) => this.#item(item));
     const notes = [
-      this.#model.route.at === undefined ? '' : `A ${this.#kind} has no history: this is now.`,
+      this.#model.route.at === undefined
+        ? ''
+        : `A ${this.#kind} has no history: this is its current state.`,
       property === undefined ? '' : `state.${lineText(property)}`,
       this.#outcome,
       items?.length === 0 ? 'There are none.' : '',
@@ -158,7 +160,7 @@ export class MachineDetails implements Details {
       const { found } = await send<SettledView>('PUT', 'dead-letter', {}, body);
       const done = action === 'retry' ? 'runs again' : 'is discarded';
       const hasKey = this.#kind === 'queue' && action === 'retry';
-      const failed = `is no dead letter any more${hasKey ? ', or another job has its key' : ''}`;
+      const failed = `is no longer a dead letter${hasKey ? ', or another job has its key' : ''}`;
       this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {
       if (error instanceof Rejection) this.#outcome = error.message;

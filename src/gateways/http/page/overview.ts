@@ -58,13 +58,13 @@ function currentHeadline(model: Model): Headline {
   if (isUnreachable) {
     const node = cluster === undefined ? 'The node' : `Node ${lineText(cluster.node)}`;
     const stale =
-      respondedAt === undefined ? '' : ` You see its last answers, of ${clockText(respondedAt)}.`;
+      respondedAt === undefined ? '' : ` The data shown is from ${clockText(respondedAt)}.`;
     const sentence = `This page tries again every few seconds.${stale}`;
-    return { severity: 'bad', title: `${node} does not answer`, sentence };
+    return { severity: 'bad', title: `${node} does not respond`, sentence };
   }
   if (model.needsLogin) return { severity: 'warn', title: 'Log in', sentence: rejection };
   if (rejection !== '') {
-    return { severity: 'bad', title: 'This cluster may not be shown here', sentence: rejection };
+    return { severity: 'bad', title: 'Access denied', sentence: rejection };
   }
   if (cluster === undefined) return { severity: 'warn', title: 'Connecting …', sentence: '' };
   return headlineOf(cluster);
@@ -116,7 +116,7 @@ function nodeRow(model: Model, node: NodeView): Tree {
   const state = node.stateBytes === undefined ? '–' : bytesText(node.stateBytes);
   const limit = node.stateLimitBytes === undefined ? '' : ` of ${bytesText(node.stateLimitBytes)}`;
   const problem = problemOf(node, nodes);
-  const role = node.reachable ? ROLES[node.role] : 'no answer';
+  const role = node.reachable ? ROLES[node.role] : 'no response';
   const tone = node.reachable ? node.role : 'lost';
   // Level 0 marks a member whose status the serving node has never received.
   const isUnknown = node.level === 0;

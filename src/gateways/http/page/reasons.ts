@@ -32,7 +32,7 @@ export function renewalText(queueEntry: QueueEntryView): string {
   const { remainingMs, ttlMs, delayed } = queueEntry;
   if (delayed) {
     const rest = remainingMs === undefined ? '' : `, for another ${durationText(remainingMs)}`;
-    return `its session has ended, and its lock delay keeps the lock taken${rest}`;
+    return `its session has ended, and its lock delay keeps the lock held${rest}`;
   }
   if (remainingMs === undefined) return '';
   const end = `ends in ${durationText(remainingMs)}${UNLESS}`;
@@ -57,7 +57,7 @@ export function holderText(lock: LockView, now: number): string {
   const longest = `the longest for ${durationText(now - since)}`;
   if (lock.mode !== 'semaphore') return `Shared by ${holders}, ${longest}`;
   const permits = `${countText(lock.permits ?? 0)} of ${plural(lock.limit ?? 0, 'permit')}`;
-  return `${permits} taken by ${holders}, ${longest}`;
+  return `${permits} held by ${holders}, ${longest}`;
 }
 
 /** A shorter `holderText`, for a row of a list. */
@@ -76,14 +76,14 @@ export function shortHolderText(lock: LockView, now: number): string {
 export function waitText(lock: LockView, position: number): string {
   if (position > 0) return `behind ${plural(position, 'other')}`;
   const queueEntry = lock.waiting[0];
-  if (lock.holders.length === 0) return 'gets it now';
+  if (lock.holders.length === 0) return 'being granted';
   if (lock.mode === 'semaphore') {
     const free = (lock.limit ?? 0) - (lock.permits ?? 0);
     return `next; needs ${plural(queueEntry?.permits ?? 1, 'permit')}, ${countText(free)} free`;
   }
   const holders = lock.holders.length;
   if (lock.mode === 'shared') {
-    return `next; wants it alone, ${plural(holders, 'session has', 'sessions have')} it`;
+    return `next; waiting for exclusive access, held by ${plural(holders, 'session')}`;
   }
-  return `next, once session ${lock.holders[0]?.session} has ended or lets it go`;
+  return `next, once session ${lock.holders[0]?.session} ends or releases it`;
 }

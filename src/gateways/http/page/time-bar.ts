@@ -63,7 +63,7 @@ export class TimeBar {
       this.#go(undefined);
     } else if (timeline !== undefined && at < timeline.oldest.at) {
       const oldest = pointInTimeText(timeline.oldest.at, now);
-      this.#showMessage(`History goes back to ${oldest}, and no further.`);
+      this.#showMessage(`History only goes back to ${oldest}.`);
     } else this.#go(at);
   }
 

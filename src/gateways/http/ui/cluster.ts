@@ -84,7 +84,7 @@ export class ClusterWatch {
     return { machines: views };
   }
 
-  #viewOf({ id, address, status, problem = 'it did not answer' }: MemberReport): NodeView {
+  #viewOf({ id, address, status, problem = 'it did not respond' }: MemberReport): NodeView {
     if (status === undefined) {
       const { problem: _old, ...last } = this.#known.get(id) ?? unknownNode(id, address);
       return { ...last, address, reachable: false, problem };

@@ -33,7 +33,7 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteRe
   const { key: name, value, modRevision } = Object(body) as Record<string, unknown>;
   const [key, bytes] = [bytesOf(name, 'key'), bytesOf(value, 'value')];
   if (modRevision !== undefined && typeof modRevision !== 'number') {
-    throw new HttpError(400, 'modRevision is a number');
+    throw new HttpError(400, 'modRevision must be a number');
   }
   const { ttlMs, session } = (await registry.get(key, { timeout: TIMEOUT })) ?? {};
   const lasting = ttlMs === undefined ? { persist: true } : { ttl: `${Math.max(1, ttlMs)}ms` };
@@ -61,7 +61,7 @@ async function change(
     .then(operation)
     .commit({ timeout: TIMEOUT, ...(session === undefined ? {} : { session }) });
   if (succeeded) return { revision };
-  throw new HttpError(409, 'the key has changed since you read it: look at it again');
+  throw new HttpError(409, 'the key has changed since you read it: read it again');
 }
 
 function requireKey(query: URLSearchParams): Uint8Array {

@@ -32,7 +32,7 @@ export class LiveData {
     const registry = this.#node.registryOf?.(principal);
     if (registry !== undefined) return registry;
     if (this.#node.spare !== undefined) throw spareError();
-    const text = 'this node has a state machine of its own: no keys, locks or sessions';
+    const text = 'this node runs a custom state machine, and has no keys, locks or sessions';
     throw new HttpError(404, text);
   }
 

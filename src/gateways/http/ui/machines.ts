@@ -41,7 +41,7 @@ export async function machineView(
         return { id, text, at: failedAt, note: type, attempts, error };
       });
     default:
-      throw new HttpError(400, 'part is state, timers, effects or dead-letters');
+      throw new HttpError(400, 'part must be state, timers, effects or dead-letters');
   }
 }
 
@@ -82,7 +82,7 @@ export async function queueView(
 export async function settle(registry: PageRegistry, body: unknown): Promise<SettledView> {
   const { machine, id, action } = Object(body) as Record<string, unknown>;
   if (typeof id !== 'string' || (action !== 'retry' && action !== 'discard')) {
-    throw new HttpError(400, 'id is that of a dead letter, and action is retry or discard');
+    throw new HttpError(400, 'id must name a dead letter, and action must be retry or discard');
   }
   if (machine === undefined)
     return { found: Number(await registry.jobs[action](id, { timeout: TIMEOUT })) };

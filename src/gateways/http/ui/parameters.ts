@@ -13,7 +13,7 @@ export function numberIn(query: URLSearchParams, name: string): number | undefin
   if (given === null || given === '') return undefined;
   const value = Number(given);
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new HttpError(400, `${name} is a whole number, not '${given.slice(0, 40)}'`);
+  throw new HttpError(400, `${name} must be a whole number, not '${given.slice(0, 40)}'`);
 }
 
 export function limitIn(query: URLSearchParams): number {
@@ -33,7 +33,7 @@ export function bytesOf(text: unknown, name: string): Uint8Array {
   if (typeof text === 'string') return new TextEncoder().encode(text);
   const hex = typeof text === 'object' && text !== null && 'hex' in text ? text.hex : undefined;
   if (typeof hex === 'string' && /^([0-9a-f]{2})*$/i.test(hex)) return Buffer.from(hex, 'hex');
-  throw new HttpError(400, `${name} is text, or { "hex": "..." }`);
+  throw new HttpError(400, `${name} must be a string, or { "hex": "..." }`);
 }
 
 export function textOf(bytes: Uint8Array): Text {

@@ -69,7 +69,8 @@ export class HeaderDecoder {
     }
     if (byte < 0x20) return this.#literal(4);
     const size = this.#number(5);
-    if (!isFirst || size > TABLE_BYTES) throw fault(`a wrong change of the table to ${size} bytes`);
+    if (!isFirst || size > TABLE_BYTES)
+      throw fault(`invalid HPACK table size update to ${size} bytes`);
     this.#table.resize(size);
     return undefined;
   }
@@ -82,7 +83,7 @@ export class HeaderDecoder {
 
   #known(number: number): HeaderField {
     const field = this.#table.at(number);
-    if (field === undefined) throw fault(`no header has number ${number}`);
+    if (field === undefined) throw fault(`invalid HPACK index ${number}`);
     return field;
   }
 
@@ -96,7 +97,7 @@ export class HeaderDecoder {
       value += (byte & 0x7f) * 2 ** (7 * i);
       if (byte < 0x80) return value;
     }
-    throw fault('a number is too large');
+    throw fault('HPACK integer overflow');
   }
 
   #string(): string {
@@ -104,7 +105,7 @@ export class HeaderDecoder {
     const length = this.#number(7);
     const from = this.#at;
     const to = from + length;
-    if (to > this.#end) throw fault('a string goes beyond the end of its block');
+    if (to > this.#end) throw fault('an HPACK string exceeds its header block');
     this.#at = to;
     return isHuffman
       ? decodeHuffman(this.#bytes, from, to)
@@ -112,7 +113,7 @@ export class HeaderDecoder {
   }
 
   #byte(): number {
-    if (this.#at >= this.#end) throw fault('a block of headers ends too early');
+    if (this.#at >= this.#end) throw fault('truncated header block');
     return this.#bytes[this.#at++]!;
   }
 }

@@ -108,10 +108,11 @@ function readLong(
     const position = begin[length]! + code - first[length]!;
     if (position >= begin[length + 1]!) continue;
     const symbol = symbols[position]!;
-    if (symbol === END) throw new ConnectionError('compression', 'a string holds its end');
+    if (symbol === END)
+      throw new ConnectionError('compression', 'a Huffman string contains the EOS symbol');
     return { symbol, at };
   }
   const left = end - from;
   if (left < 8 && code === 2 ** left - 1) return undefined;
-  throw new ConnectionError('compression', 'a string ends within a code');
+  throw new ConnectionError('compression', 'invalid padding of a Huffman string');
 }

@@ -90,7 +90,7 @@ export function encodeLeaseResponse(response: LeaseResponse): Uint8Array {
 
 /** Throws `MalformedBytesError` for bytes that `encodeLeaseResponse` cannot have made. */
 export function decodeLeaseResponse(bytes: Uint8Array): LeaseResponse {
-  return decode(bytes, 'lease answer', (reader, tag) => {
+  return decode(bytes, 'lease response', (reader, tag) => {
     if (tag === Tag.keepAlive) return { type: 'keepAlive', ttlMs: readNumbers(reader) };
     const leases: LeaseState[] = [];
     for (let left = readCount(reader, 2); left > 0; left--) {

@@ -187,7 +187,7 @@ function readBody(reader: ByteReader, tag: number): QueryResponse {
 }
 
 function unknown(tag: number): never {
-  throw new MalformedBytesError(`no answer has the number ${tag}`);
+  throw new MalformedBytesError(`unknown query response type ${tag}`);
 }
 
 function readStats(reader: ByteReader, revision: Revision): RegistryStats {

@@ -154,8 +154,7 @@ export function writePutResult(writer: ByteWriter, result: RegistryResult): void
 }
 
 function readWritten(reader: ByteReader, revision: Revision, sent?: SentCommand): KeyView {
-  if (sent?.command.type !== 'put')
-    throw new MalformedBytesError('the result of a put nobody sent');
+  if (sent?.command.type !== 'put') throw new MalformedBytesError('unexpected result of a put');
   const { key, value } = sent.command;
   const createRevision = reader.varint() as Revision;
   const version = reader.varint();
