@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { RateHistory } from '../../src/gateways/http/ui/rate-history.ts';
 import { connect, op, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
 import { startCluster, until, type TestCluster } from './support/cluster.ts';
 
@@ -35,6 +36,17 @@ async function ask(method: string, path: string, body?: unknown): Promise<Reply>
 }
 
 const get = (path: string): Promise<Reply> => ask('GET', path);
+
+test('[HTTP-120] the rate of writes counts revisions, not log entries', async () => {
+  const history = new RateHistory(() => follower.metrics());
+  await follower.registry.revision();
+  history.note(0);
+  await Promise.all(Array.from({ length: 300 }, (_, i) => client.registry.put(`rate/${i}`, '')));
+  await follower.registry.revision();
+  history.note(2_000);
+  assert.equal(history.view(0).points[0]?.writes, 150);
+  await client.registry.deletePrefix('rate/');
+});
 
 test('[HTTP-20] a lock is shown with its holder, the time left, and its queue', async () => {
   const { registry } = client;

@@ -157,7 +157,7 @@ export interface PulseView {
 export interface PulsePoint {
   readonly at: number;
   /**
-   * The log entries that the cluster committed per second. One entry may hold several commands.
+   * The cluster's new revisions per second, or its log entries on a node without the registry.
    * `reads` is the number of reads that this node served per second.
    */
   readonly writes: number;

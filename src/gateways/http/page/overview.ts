@@ -191,11 +191,15 @@ function drawFigures(model: Model): void {
   const from = now - SPAN_MS;
   const last = points.at(-1);
   if (last === undefined) return;
-  const figures = figuresOf(last, (className, value, isArea = false) => ({
-    className,
-    isArea,
-    values: points.map((point) => [point.at, value(point)]),
-  }));
+  const figures = figuresOf(
+    last,
+    model.cluster?.hasOwnMachine === true,
+    (className, value, isArea = false) => ({
+      className,
+      isArea,
+      values: points.map((point) => [point.at, value(point)]),
+    }),
+  );
   const items = figures.map(({ name, value, more, series, least }) =>
     h(
       'div',
@@ -211,13 +215,14 @@ function drawFigures(model: Model): void {
 
 function figuresOf(
   last: PulsePoint,
+  hasOwnMachine: boolean,
   series: (className: string, value: Value, isArea?: boolean) => Series,
 ): Figure[] {
   return [
     {
-      name: 'Writes a second',
+      name: hasOwnMachine ? 'Log entries/s' : 'Revisions/s',
       value: countText(last.writes),
-      more: plural(Math.round(last.reads), 'read'),
+      more: `${plural(Math.round(last.reads), 'read')}/s`,
       series: [series('accent', ({ writes }) => writes, true)],
     },
     {

@@ -39,7 +39,7 @@ export class RateHistory {
   }
 }
 
-const COMMITTED = 'holdfast_commit_index';
+const REVISION = 'holdfast_revision';
 
 interface Reading {
   readonly at: number;
@@ -53,10 +53,11 @@ function pointOf(before: Reading, now: Reading): PulsePoint {
   const gauge = (name: string): number => valueOf(now.metrics, name);
   const writes = gained('holdfast_write_seconds');
   const reads = gained('holdfast_read_seconds');
+  // A log entry may hold many writes, but a node without the registry counts nothing else.
+  const written = now.metrics.has(REVISION) ? REVISION : 'holdfast_commit_index';
   return {
     at: now.at,
-    // Use the commit index: a follower serves few writes itself, but sees every commit.
-    writes: (gauge(COMMITTED) - valueOf(before.metrics, COMMITTED)) / seconds,
+    writes: (gauge(written) - valueOf(before.metrics, written)) / seconds,
     reads: reads.count / seconds,
     writeMs50: writes.quantileMs(0.5),
     writeMs99: writes.quantileMs(0.99),
