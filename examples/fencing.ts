@@ -57,11 +57,11 @@ console.log(`without fencing the resource holds: ${plain.content}`);
 try {
   fenced.writeWith(first.token, 'the stale work of the first');
 } catch {
-  console.log(`the fenced resource refused token ${first.token}`);
+  console.log(`the fenced resource rejected token ${first.token}`);
 }
 console.log(`with fencing the resource holds: ${fenced.content}`);
 
 // The registry itself is fenced: it rejects a write for a session that has ended.
 const rejection = await registry.put('file', 'stale', { session }).catch((error: unknown) => error);
 const { code = 'nothing' } = rejection as { readonly code?: string };
-console.log(`the registry answers the first one's put with: ${code}`);
+console.log(`the registry rejects the first one's put with: ${code}`);

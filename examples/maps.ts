@@ -32,7 +32,7 @@ await operators.put('new-checkout', { enabled: true });
 for await (const event of changes) {
   if (event.type !== 'put') continue;
   const { enabled, share } = event.value; // typed: boolean and number
-  console.log(`told of ${event.key}: enabled ${enabled}, for ${share * 100} % of users`);
+  console.log(`notified of ${event.key}: enabled ${enabled}, for ${share * 100} % of users`);
   break;
 }
 console.log(`after: ${isOn('new-checkout')}, here too`);
@@ -42,7 +42,7 @@ try {
   await operators.put('new-checkout', { enabled: true, share: 250 });
 } catch (error) {
   if (!(error instanceof HoldfastError)) throw error;
-  console.log(`refused with ${error.code}: ${error.issues?.map(({ message }) => message).join()}`);
+  console.log(`rejected with ${error.code}: ${error.issues?.map(({ message }) => message).join()}`);
 }
 
 // Another program stored a value that does not match the schema. Reads leave it out; `invalid()`

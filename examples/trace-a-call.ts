@@ -111,7 +111,7 @@ subscribe('holdfast:command:committed', (message) => {
   const trace = traces.get(nameOf(event.command));
   if (trace === undefined || trace.isCommitted) return;
   trace.isCommitted = true;
-  nextStep('apply and answer', event);
+  nextStep('apply and respond', event);
 });
 subscribe('holdfast:call:end', (message) => {
   const { command, error } = message as CallEvent;

@@ -20,7 +20,7 @@ const transfer = registry
   .then(op.put('transfers/7', 'ada to bob: 40'))
   .else(op.get('transfers/7'));
 const first = await transfer.commit();
-console.log(`the first time the transfer ${first.succeeded ? 'happened' : 'was refused'}`);
+console.log(`the first time the transfer ${first.succeeded ? 'happened' : 'was rejected'}`);
 
 // The same transaction again: the receipt exists, so nothing changes.
 const second = await transfer.commit();

@@ -124,7 +124,7 @@ function checkLog(core: Core, assert: Assert): void {
   assert(log.memoryFirst <= log.persistedIndex + 1, 'what is not durable is in memory');
   assert(log.lastTerm <= core.term, 'no entry is of a later term than the node');
   assert(log.termAt(core.commitIndex) !== undefined, 'the term at the commit index is known');
-  assert(memberships.index <= log.lastIndex, 'the membership in force is in the log');
+  assert(memberships.index <= log.lastIndex, 'the active membership is in the log');
 }
 
 function checkRole(core: Core, assert: Assert): void {

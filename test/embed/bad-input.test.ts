@@ -66,12 +66,7 @@ const keys: readonly Row[] = [
     /session 999999 is not open/,
   ],
   ['get, empty key', (r) => r.get(''), 'invalid-key', /at least one byte/],
-  [
-    'get, to come',
-    (r) => r.get('k', { revision: 99_999 }),
-    'invalid-argument',
-    /99999 is yet to/,
-  ],
+  ['get, to come', (r) => r.get('k', { revision: 99_999 }), 'invalid-argument', /99999 is yet to/],
   ['get, compacted', (r) => r.get('k', { revision: 1 }), 'compacted', /oldest that can be read/],
   ['get, half a revision', (r) => r.get('k', { revision: 1.5 }), 'invalid-argument', /whole/],
   [

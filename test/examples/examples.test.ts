@@ -38,7 +38,7 @@ const EXAMPLES: Readonly<Record<string, Expectation>> = {
       /^ {2}send {2}[\d.]+ ms$/,
       /^ {2}wait for the leader {2}[\d.]+ ms {2}node=[abc]$/,
       /^ {2}replicate {2}[\d.]+ ms {2}node=[abc] {2}index=\d+$/,
-      /^ {2}apply and answer {2}[\d.]+ ms {2}node=[abc] {2}index=\d+$/,
+      /^ {2}apply and respond {2}[\d.]+ ms {2}node=[abc] {2}index=\d+$/,
     ]),
   },
   backup: {
@@ -56,9 +56,9 @@ const EXAMPLES: Readonly<Record<string, Expectation>> = {
       /^first holds the lock with token \d+, and pauses$/,
       /^second holds the lock with token \d+: it grew$/,
       /^without fencing the resource holds: the stale work of the first$/,
-      /^the fenced resource refused token \d+$/,
+      /^the fenced resource rejected token \d+$/,
       /^with fencing the resource holds: the work of the second$/,
-      /^the registry answers the first one's put with: session-expired$/,
+      /^the registry rejects the first one's put with: session-expired$/,
     ],
   },
   election: {
@@ -78,9 +78,9 @@ const EXAMPLES: Readonly<Record<string, Expectation>> = {
     args: [],
     lines: [
       /^before anyone set it: false$/,
-      /^told of new-checkout: enabled true, for 100 % of users$/,
+      /^notified of new-checkout: enabled true, for 100 % of users$/,
       /^after: true, here too$/,
-      /^refused with invalid-value: Too big.*<=1$/,
+      /^rejected with invalid-value: Too big.*<=1$/,
       /^served: new-checkout, old-checkout$/,
     ],
   },

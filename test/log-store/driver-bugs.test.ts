@@ -210,7 +210,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
   'no lock': {
     edits: [['locking_mode = EXCLUSIVE', 'locking_mode = NORMAL']],
     foundBy: /open once/,
-    says: /^`open` while another process has it: not refused with data-in-use$/,
+    says: /^`open` while another process has it: not rejected with data-in-use$/,
   },
 };
 

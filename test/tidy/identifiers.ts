@@ -1,4 +1,4 @@
-/** Finds the identifiers and the comments in a source file. */
+/** Finds the identifiers, comments and strings in a source file. */
 
 const COMMENT = String.raw`\/\/.*(?:\n *\/\/.*)*|\/\*[^]*?\*\/`;
 const STRING = String.raw`'(?:\\[^]|[^'\\\n])*'|"(?:\\[^]|[^"\\\n])*"`;
@@ -19,6 +19,12 @@ export function commentsIn(text: string): string[] {
   return tokensIn(text).filter((token) => /^\/[/*]/.test(token));
 }
 
+/** Returns the strings, and the parts of templates between placeholders, without their quotes. */
+export function stringsIn(text: string): string[] {
+  const literals = tokensIn(text).filter((token) => /^['"`]/.test(token));
+  return literals.map((token) => token.slice(1).replace(/(?:['"`]|\$\{)$/, ''));
+}
+
 function tokensIn(text: string): string[] {
   const tokens: string[] = [];
   const open: ('block' | 'placeholder')[] = [];
@@ -30,6 +36,7 @@ function tokensIn(text: string): string[] {
       TEMPLATE_TEXT.lastIndex = TOKEN.lastIndex;
       const part = TEMPLATE_TEXT.exec(text)?.[0] ?? '';
       TOKEN.lastIndex += part.length;
+      tokens.push(`\`${part}`);
       if (part.endsWith('{')) open.push('placeholder');
     } else tokens.push(token);
   }

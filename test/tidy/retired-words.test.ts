@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { commentsIn, identifiersIn } from './identifiers.ts';
+import { commentsIn, identifiersIn, stringsIn } from './identifiers.ts';
 import { sourceFiles } from './sources.ts';
 
 /** Each retired word with its inflections, and the word to use instead. */
@@ -75,6 +75,25 @@ function proseIn(path: string, passage: string): Text[] {
   return prose.split('\n').map((text) => ({ path, text }));
 }
 
+/** Strings with a retired word that never change, by their files. */
+const KEPT_STRINGS: Readonly<Record<string, RegExp>> = {
+  // Messages of earlier releases, which are parsed.
+  'src/base/legacy-error-fields.ts': /answer/,
+  // Rejections by `apply`, which replicas of all releases must compute alike.
+  'src/registry/commands/machines.ts': /^ is in force$/,
+  'src/registry/store/dedup-window.ts': /^unacknowledged answers /,
+  // The mark of a stored record.
+  'src/node/bootstrap/bootstrap-agreement.ts': /^founding $/,
+};
+
+/** Returns the strings that users may read. One without a space is a tag, a code or a name. */
+function messages(): Text[] {
+  return files
+    .filter(({ path }) => /^(src|adapters|examples)\//.test(path))
+    .flatMap(({ path, text }) => stringsIn(text).map((one) => ({ path, text: one })))
+    .filter(({ path, text }) => text.includes(' ') && KEPT_STRINGS[path]?.test(text) !== true);
+}
+
 /** The kinds of text that are checked. Each entry becomes a test. */
 const TEXTS: Readonly<Record<string, () => readonly Text[]>> = {
   paths: () => files.map(({ path }) => ({ path, text: path })),
@@ -82,6 +101,7 @@ const TEXTS: Readonly<Record<string, () => readonly Text[]>> = {
     files.flatMap(({ path, text }) => [...identifiersIn(text)].map((id) => ({ path, text: id }))),
   comments: () =>
     files.flatMap(({ path, text }) => commentsIn(text).flatMap((one) => proseIn(path, one))),
+  strings: messages,
   pages: () => pages.flatMap((path) => proseIn(path, readFileSync(path, 'utf8'))),
   'help texts': () => proseIn(HELP_PAGE, helpTexts()),
 };
@@ -134,4 +154,5 @@ test('identifiers are found in placeholders, and comments not in literals', () =
   const source = "a(/['`]/, `x ${b({ c: `y ${d}` })} z`, 'w') / e / f; // v\n/* u */ g";
   assert.deepEqual([...identifiersIn(source)], ['a', 'b', 'c', 'd', 'e', 'f', 'g']);
   assert.deepEqual(commentsIn(`'// t' ${source}`), ['// v', '/* u */']);
+  assert.deepEqual(stringsIn(source), ['x ', 'y ', '', ' z', 'w']);
 });

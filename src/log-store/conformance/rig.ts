@@ -217,5 +217,5 @@ export async function assertRejects(
     );
     return error;
   }
-  throw new assert.AssertionError({ message: `${prefix}not refused with ${codes.join()}` });
+  throw new assert.AssertionError({ message: `${prefix}not rejected with ${codes.join()}` });
 }

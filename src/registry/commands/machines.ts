@@ -53,7 +53,7 @@ function activeMachine(state: RegistryState, name: ByteString): ActiveMachine | 
   const version = machines.inForce.versions.get(name);
   if (version === undefined) return absentError(state, name);
   const hosted = machines.known.get(name);
-  invariant(hosted !== undefined, 'a replica has the machines in force', name);
+  invariant(hosted !== undefined, 'a replica has the active machines', name);
   return { hosted, version };
 }
 

@@ -37,7 +37,7 @@ export function drawOverview(model: Model): void {
   draw(find('title'), title);
   draw(find('sentence'), sentence, ...otherPages(model));
   document.body.classList.toggle('cut', model.isUnreachable);
-  document.body.classList.toggle('refused', model.rejection !== '');
+  document.body.classList.toggle('denied', model.rejection !== '');
   if (cluster === undefined) return;
   draw(
     find('eyebrow'),

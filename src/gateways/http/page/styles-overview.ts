@@ -196,7 +196,7 @@ h1 {
   max-width: 130ch;
   overflow-wrap: anywhere;
 }
-.refused main {
+.denied main {
   display: none;
 }
 .notes a,
