@@ -145,7 +145,10 @@ class Trial {
   /** Sometimes with a byte changed or the end cut off. Undefined if no node would append it. */
   #bytesOf(command: RegistryCommand): Uint8Array | undefined {
     const { source } = this;
-    let bytes = encodeCommand(header(source), command);
+    const drawn = header(source);
+    // Nodes reject a batch that has an acting session.
+    const session = command.type === 'joined' ? BARE_HEADER.session : drawn.session;
+    let bytes = encodeCommand({ ...drawn, session }, command);
     if (isReservedForLeader(command)) return bytes;
     if (source.below(16) === 0) bytes[source.below(Math.min(bytes.length, 64))] = source.below(256);
     if (source.below(32) === 0) bytes = bytes.subarray(0, source.below(bytes.length));
