@@ -59,7 +59,7 @@ function isGone(error: HoldfastError): boolean {
 test('[SM-102] a machine that is dropped under faults never returns', async () => {
   const own = { hasRegistry: true, hasSetup: false, trustsClocks: true };
   const overrides = { nodes: 3, clients: 3, faultsMs: 2_000, own, extras: [] };
-  const { record } = await runSimulation({ seed: 5, workload: dropsUnderLoad, overrides });
+  const { record } = await runSimulation({ seed: 1, workload: dropsUnderLoad, overrides });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   const gone = record.history.find(({ f }) => f === 'gone');
   assert.ok(gone !== undefined);
