@@ -212,6 +212,7 @@ test('[JOB-15] a role reaches only its queues', async (t) => {
   const denied = { code: 'denied', message: /queue "bills".*--kind queues/ };
   await assert.rejects(jobs.queue('bills').add(1), denied);
   await assert.rejects(jobs.list({ queue: 'bills' }), denied);
+  await assert.rejects(jobs.list('bills' as never), /jobs.list takes an object of options/);
   await assert.rejects(jobs.discard(id), denied);
   const add = await jobs.queue('bills').op(1);
   await assert.rejects(registry.txn().then(add).commit(), denied);

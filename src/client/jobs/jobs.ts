@@ -17,6 +17,15 @@ import { JobWorker } from './worker.ts';
 
 const QUEUE_NAMES = optionNames<QueueOptions<unknown, unknown>>({ schema: true });
 const STOP_NAMES = optionNames<{ drain: Duration }>({ drain: true });
+const LIST_NAMES = optionNames<ListJobsOptions>({
+  queue: true,
+  state: true,
+  limit: true,
+  after: true,
+  timeout: true,
+  signal: true,
+  consistency: true,
+});
 const STATES: readonly unknown[] = [undefined, 'waiting', 'running', 'dead'];
 const DEFAULT_LIST_LIMIT = 100;
 
@@ -93,6 +102,7 @@ export class ClientJobs implements Jobs {
   }
 
   async list(options: ListJobsOptions = {}): Promise<readonly JobDetails[]> {
+    checkKnownOptions('jobs.list', options, LIST_NAMES);
     const { queue, state, limit = DEFAULT_LIST_LIMIT, after, ...read } = options;
     if (queue !== undefined) checkName(queue);
     if (!STATES.includes(state)) throw invalid("state must be 'waiting', 'running' or 'dead'");
