@@ -1,6 +1,7 @@
 /** The common part of all client commands: the global options, and a connected client. */
 import type { Command } from 'commander';
 import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
+import { HoldfastError } from '../base/index.ts';
 import { withoutLogin } from './cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './login.ts';
@@ -8,7 +9,7 @@ import { durationOption, numberOption } from './option-values.ts';
 import { type Format, parseFormat } from './output.ts';
 import { pathInVariable } from './paths.ts';
 import { parseAddresses, parseDiscover } from './peers.ts';
-import { errorWithFileNames, readTlsFiles, type TlsFlags } from './tls-files.ts';
+import { errorWithFileNames, readTlsFiles, withFileNames, type TlsFlags } from './tls-files.ts';
 
 export { durationOption, numberOption, ttlOption } from './option-values.ts';
 
@@ -166,12 +167,28 @@ export async function withClient<T>(
   // Pass `discover` on, so that a long-running command can find new nodes when its nodes are gone.
   const where =
     setup.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
-  const client = await connect({ ...target, ...where, exactlyOnce: setup.exactlyOnce ?? false });
+  let client: HoldfastClient | undefined;
   try {
+    client = await connect({ ...target, ...where, exactlyOnce: setup.exactlyOnce ?? false });
     return await body({ client, options, target });
+  } catch (error) {
+    throw await withOwnDefects(error, target.tls, clientFiles(command.optsWithGlobals()));
   } finally {
-    await client.close();
+    await client?.close();
   }
+}
+
+/** Adds the defects of the command's own files to the error of a failed handshake. */
+async function withOwnDefects(
+  error: unknown,
+  tls: ConnectOptions['tls'],
+  files: TlsFlags,
+): Promise<unknown> {
+  if (!(error instanceof HoldfastError) || error.code !== 'wrong-certificate') return error;
+  const { clientDefects } = await import('../protocol/index.ts');
+  const defects = clientDefects(tls ?? {}).map((line) => withFileNames(line, files));
+  error.message = [error.message, ...defects].join('; ');
+  return error;
 }
 
 /** The leader's address alone if it can be reached from here, and otherwise all endpoints. */

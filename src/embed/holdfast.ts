@@ -347,20 +347,22 @@ export interface CheckedOptions {
 }
 
 /**
- * Validates the options as `start` does, without starting a node.
+ * Validates the options as `start` does, without starting a node. The option `log` receives the
+ * warnings about certificates.
  *
  * @throws HoldfastError `invalid-argument` for invalid options
  */
 function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   let resolved: Pick<ResolvedOptions, keyof CheckedOptions>;
+  const log = typeof options?.log === 'function' ? new NodeLogger({ log: options.log }) : undefined;
   if (isReplica('Holdfast.check', options)) {
     resolved = { ...resolveDiscovery(options).node, address: options.advertise ?? '' };
-    replicaTls(options);
+    replicaTls(options, log);
   } else {
     const named = namedOptions('Holdfast.check', options);
     if (named.stateMachine !== undefined) checkMachine(named.stateMachine);
     resolved = resolveOptions(named);
-    memberTls(named);
+    memberTls(named, log);
     httpBinding(named.http, named.listen);
   }
   registrySettings(options.registry ?? {});

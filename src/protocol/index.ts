@@ -42,4 +42,4 @@ export {
   parseSwitch,
   serverNameSchema,
 } from './validation.ts';
-export { loadTls, pemText, type PemTexts } from '../wire/index.ts';
+export { clientDefects, loadTls, pemText, type PemTexts } from '../wire/index.ts';

@@ -4,6 +4,7 @@ export * from './certificate-expiry.ts';
 export * from './certificate-fault.ts';
 export * from './certificate-names.ts';
 export { ClientChains, trustOf, whenTrustEnds } from './certificate-trust.ts';
+export * from './client-defects.ts';
 export * from './client-hello.ts';
 export * from './connection.ts';
 export * from './failure-text.ts';

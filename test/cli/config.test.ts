@@ -242,6 +242,17 @@ test('[CONF-8] config --check prints nothing, and reads the certificates as well
   await rejected(/tls.cert \('.+'\) is not a PEM text/, [...OWN, ...tls, '--check']);
 });
 
+test('[CONF-8] config --check prints the warnings of a start about certificates', async () => {
+  const files = { ca: 'cluster-ca.pem', cert: 'stranger.pem', key: 'stranger.key' };
+  const tls = Object.entries(files).flatMap(([name, file]) => [
+    `--tls-${name}`,
+    `test/transport/fixtures/${file}`,
+  ]);
+  const { code, stderr } = await config([...OWN, ...tls, '--check']);
+  assert.equal(code, 0);
+  assert.match(stderr, /^warning: tls.cert \('.+stranger.pem'\) leads to /);
+});
+
 test('[CONF-9] serve takes the limits that a new cluster begins with', async () => {
   const file = inFile(
     'id: a\nlisten: h:1\nmaxKeyBytes: 99\nmaxClients: 7\nmaxStateBytes: Infinity',

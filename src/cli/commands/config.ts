@@ -8,7 +8,7 @@ import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table } from '../output.ts';
 import { checkHasData } from '../store-choice.ts';
-import { errorWithFileNames, tlsFiles } from '../tls-files.ts';
+import { errorWithFileNames, tlsFiles, withFileNames } from '../tls-files.ts';
 
 export function addConfigCommand(program: Command): void {
   const command = program
@@ -37,10 +37,13 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
         return;
       }
       const { tlsOptions } = await import('../config/start-options.ts');
+      const files = tlsFiles(config.values);
+      const log = (_level: string, line: string): void =>
+        void process.stderr.write(`warning: ${withFileNames(line, files)}\n`);
       try {
-        effectiveSettings(config, await tlsOptions(config.values));
+        effectiveSettings(config, { ...(await tlsOptions(config.values)), log });
       } catch (error) {
-        throw errorWithFileNames(error, tlsFiles(config.values));
+        throw errorWithFileNames(error, files);
       }
     });
 }

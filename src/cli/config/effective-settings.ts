@@ -23,12 +23,12 @@ export interface EffectiveSetting {
 
 /**
  * Validates the configuration, and returns every setting with its value and source.
- * @param tls the contents of the PEM files, if they are to be checked as well
+ * @param tls the contents of the PEM files, if they are to be checked, and a log for their warnings
  * @throws HoldfastError `invalid-argument` for conflicting values
  */
 export function effectiveSettings(
   { values, given }: Pick<Config, 'values' | 'given'>,
-  tls: { readonly tls?: ServerTls } = {},
+  tls: { readonly tls?: ServerTls; readonly log?: (level: string, line: string) => void } = {},
 ): EffectiveSetting[] {
   const options = startOptions(values);
   const checked = checkOptions({ ...options, ...tls }, given);
