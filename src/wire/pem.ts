@@ -59,7 +59,10 @@ export function readTls(given: TlsInput): PemTexts {
   const rest = certificateBlocks('cert', given.cert ?? '').flatMap((one) => one.certificates);
   const key = readKey(given.key ?? '');
   const chain: X509Certificate[] = [];
-  let next = rest.find((one) => one.checkPrivateKey(key));
+  // A chain may be in any order, but the key of one of its CAs is not the owner's.
+  const mayBeOwn = (one: X509Certificate): boolean =>
+    one === rest[0] || !rest.some((other) => other !== one && other.checkIssued(one));
+  let next = rest.find((one) => one.checkPrivateKey(key) && mayBeOwn(one));
   if (next === undefined) throw invalid('tls.key belongs to another certificate than tls.cert');
   while (next !== undefined) {
     const last: X509Certificate = next;
@@ -77,9 +80,26 @@ export function certificatesIn(text: string): X509Certificate[] {
 
 /** Describes the first certificate that is damaged; undefined if all are whole. */
 export function damageIn(name: 'ca' | 'cert', input: string | Uint8Array): string | undefined {
-  const blocks = blocksIn(input).filter(({ label }) => label && CERTIFICATE_LABEL.test(label));
-  const at = blocks.findIndex(({ certificates }) => certificates.length === 0);
-  return at < 0 ? undefined : `tls.${name} is truncated or damaged in its certificate ${at + 1}`;
+  let count = 0;
+  for (const { label, der, certificates } of blocksIn(input)) {
+    if (!CERTIFICATE_LABEL.test(label)) continue;
+    count += certificates.length;
+    const isDamaged = certificates.length === 0 ? label !== '' : isTruncated(der);
+    if (isDamaged) return `tls.${name} is truncated or damaged in its certificate ${count + 1}`;
+  }
+  return undefined;
+}
+
+/** Whether the last of the sequences in DER is longer than the bytes that are left. */
+function isTruncated(der: Buffer): boolean {
+  let at = 0;
+  while (der[at] === 0x30) {
+    const lengthBytes = (der[at + 1] ?? 0) - 0x80;
+    if (lengthBytes < 1 || lengthBytes > 4) return false;
+    const start = at + 2 + lengthBytes;
+    at = start > der.length ? start : start + der.readUIntBE(at + 2, lengthBytes);
+  }
+  return at > der.length;
 }
 
 /** Returns a warning if the text seems to have a certificate outside the blocks that count. */

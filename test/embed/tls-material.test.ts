@@ -18,7 +18,7 @@ import {
   type HoldfastNode,
   type RegistryNodeOptions,
 } from '../../src/index.ts';
-import { ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
+import { damageIn, ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
 import { certify, type Certified } from './support/certificates.ts';
 import { freeAddresses } from './support/cluster.ts';
 import { CARRIERS, isAmbiguous, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
@@ -279,6 +279,13 @@ test('[NET-902] [NET-903] each defect is named, and a running cluster goes on', 
   await using returned = await startB({ ...good, ...texts(expired) });
   returned.renewCertificates(good);
   await write(node, good);
+});
+
+test('[NET-902] the key of a CA in the chain, and truncated DER, are defects', () => {
+  assert.throws(() => readTls({ cert: own.cert, key: team.key }), /belongs to another certificate/);
+  const der = Buffer.concat([root, otherRoot].map(({ cert }) => new X509Certificate(cert).raw));
+  assert.equal(damageIn('ca', der), undefined);
+  assert.match(damageIn('ca', der.subarray(0, -50)) ?? '', /damaged in its certificate 2/);
 });
 
 test('[NET-903] a start that could only wait for ever is rejected', async () => {

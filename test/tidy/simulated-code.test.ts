@@ -76,6 +76,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/transport/tcp/renewable-tls.ts': 'dateNow',
     'src/transport/tcp/tls-defects.ts': 'dateNow dateNow',
     'src/wire/certificate-trust.ts': 'dateNow dateNow dateNow setTimeout randomBytes',
+    'src/wire/client-defects.ts': 'dateNow',
     'src/wire/failure-text.ts': 'dateNow',
     'src/wire/host-lookup.ts': 'setTimeout',
     'src/wire/join-token.ts': 'dateNow',
