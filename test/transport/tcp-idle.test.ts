@@ -97,5 +97,5 @@ test('[NET-25] a bulk stream that is used is given up as soon as a message strea
   for (const socket of pair.accepted.slice(2)) socket.pause();
   a.transport.send(snapshotChunk('a', 'b', new Uint8Array(1)));
   await pair.run(3_500, false);
-  assert.equal(a.recorder.noticed(/bulk data.*no sign of life/), 1);
+  assert.equal(a.recorder.noticed(/bulk data.*no response/), 1);
 });
