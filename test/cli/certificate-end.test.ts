@@ -38,7 +38,8 @@ test('[CONF-18] log, metric, status and live page report the expiry of the CA', 
   const at = Date.parse(new X509Certificate(readFileSync(files.path('ca.pem'))).validTo);
   const days = Math.floor((at - Date.now()) / DAY);
   const when = `in ${days} ${days === 1 ? 'day' : 'days'}, at ${new Date(at).toISOString()}`;
-  const warning = `authority (CN=ca) expires ${when}: replace it on all nodes and clients before`;
+  const remedy = 'replace it on all nodes and clients before then';
+  const warning = `authority (CN=ca) expires ${when}: ${remedy}`;
   assert.equal(lines.filter((line) => line === `warn this node's ${warning}`).length, 1);
   const metric = node.metrics().find(({ name }) => name === 'holdfast_certificate_expires_seconds');
   assert.deepEqual(metric?.samples, [{ value: at / 1000 }]);
