@@ -1,5 +1,7 @@
 /** Asks for passwords and confirmations on the terminal. */
+import { openSync } from 'node:fs';
 import { createInterface, type Interface } from 'node:readline';
+import { ReadStream } from 'node:tty';
 import { composed } from '../base/index.ts';
 import { ExitError, usageError } from './exit.ts';
 import { secretIn, typedSecret, type Secret } from './secret-text.ts';
@@ -7,6 +9,7 @@ import { isStandard } from './standard-streams.ts';
 
 /** The exit code that shells report for a program ended by Ctrl-C. */
 const INTERRUPTED = 130;
+const TERMINAL = process.platform === 'win32' ? String.raw`\\.\CONIN$` : '/dev/tty';
 
 /**
  * The terminal while its echo is off. All prompts of a command share it, so that it keeps the lines
@@ -22,7 +25,7 @@ let isNewPasswordExpected = false;
 export async function readSecret(file: string | undefined, user?: string): Promise<Secret> {
   if (isInFile(file)) return secretIn(file, user === undefined ? 'token' : 'password');
   try {
-    return await ask(user === undefined ? 'token' : `password of ${user}`);
+    return await ask(user === undefined ? 'token' : `password of ${user}`, file);
   } finally {
     if (!isNewPasswordExpected) restoreEcho();
   }
@@ -32,9 +35,10 @@ export async function readSecret(file: string | undefined, user?: string): Promi
 export async function readNewPassword(file: string | undefined, user: string): Promise<Secret> {
   if (isInFile(file)) return secretIn(file, 'password');
   try {
-    const first = await ask(`new password of ${user}`);
+    const first = await ask(`new password of ${user}`, file);
     if (first.text === '') throw usageError('a password must not be empty');
-    if (composed((await ask('repeat the password')).text) === composed(first.text)) return first;
+    if (composed((await ask('repeat the password', file)).text) === composed(first.text))
+      return first;
     throw usageError('the two passwords differ: nothing was changed');
   } finally {
     restoreEcho();
@@ -52,16 +56,17 @@ export async function expectingNewPassword(
 
 /** A terminal is no file: reading it as one would show the secret, and wait for Ctrl-D. */
 function isInFile(file: string | undefined): file is string {
-  return file !== undefined && !(isStandard('stdin', file) && process.stdin.isTTY);
+  if (file === undefined || file === TERMINAL) return false;
+  return !(isStandard('stdin', file) && process.stdin.isTTY);
 }
 
 /**
  * Reads a line from the terminal without echo. The prompt goes to stderr, so that stdout can be
  * redirected.
  */
-async function ask(what: string): Promise<Secret> {
+async function ask(what: string, file: string | undefined): Promise<Secret> {
   const { stdin, stderr } = process;
-  if (!stdin.isTTY) {
+  if (!stdin.isTTY && file !== TERMINAL) {
     const remedy = 'give --password-file FILE, or `-` for standard input';
     throw usageError(`there is no terminal to ask for the ${what}: ${remedy}`);
   }
@@ -76,13 +81,17 @@ async function ask(what: string): Promise<Secret> {
 }
 
 function hideEcho(): NonNullable<typeof hidden> {
-  const { stdin, stderr, env } = process;
+  const { stderr, env } = process;
+  // Standard input may be a pipe, or may have ended with the command's own input.
+  const isUsable = process.stdin.isTTY && !process.stdin.readableEnded;
+  const stdin = isUsable ? process.stdin : new ReadStream(openSync(TERMINAL, 'r+'));
   // With TERM=dumb, readline would take Backspace for a character of the password.
   const isDumb = env['TERM'] === 'dumb';
   if (isDumb) delete env['TERM'];
   // Without an output, readline shows nothing. It closes at Ctrl-D.
   const terminal = createInterface({ input: stdin, terminal: true, historySize: 0 });
   if (isDumb) env['TERM'] = 'dumb';
+  if (!isUsable) terminal.once('close', () => stdin.destroy());
   // Ctrl-C sends no signal while echo is off, and must also end a login between two prompts.
   terminal.once('SIGINT', () => (restoreEcho(), stderr.write('\n'), process.exit(INTERRUPTED)));
   // Nor does Ctrl-Z. Like a terminal, discard the line and suspend the whole process group.

@@ -177,6 +177,9 @@ if pid == 0:
     os.execvp(sys.argv[2], sys.argv[2:])
 said = b''
 for line in sys.argv[1].split(','):
+    if line.endswith('\\x04'):  # The command's own input, which has no prompt.
+        os.write(terminal, line.encode())
+        continue
     asked = len(said)
     while b': ' not in said[asked:]:
         said += os.read(terminal, 4096)
@@ -223,6 +226,14 @@ test('[CLI-525] Backspace edits a password, and Ctrl-Z begins it anew', async ()
   assert.match(await typed('foux\x7frth', 'whoami', '--user', 'bob'), /^bob, /m);
   const resumed = await typed('x\x1afourth', 'whoami', '--user', 'bob');
   assert.match(resumed, /^password of bob: \s+password of bob: \s+bob, /);
+});
+
+test('[CLI-525] a password is hidden after the input of the command, and on /dev/tty', async () => {
+  const input = await typed('value\r\x04,fourth', 'put', 'typed', '-', '--user', 'bob');
+  assert.match(input, /password of bob: \s+.*user "bob" may not write key "typed"/);
+  const named = await typed('fourth', 'whoami', '--user', 'bob', '--password-file', '/dev/tty');
+  assert.match(named, /^password of bob: \s+bob, /);
+  assert.doesNotMatch(input + named, /fourth/);
 });
 
 test('[CLI-525] Ctrl-C after pasted passwords changes nothing', async () => {
