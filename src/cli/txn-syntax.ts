@@ -24,7 +24,7 @@ export interface TxnScript {
   readonly failure: readonly TypedOp[];
 }
 
-const WORD = /"(?:[^"\\]|\\.)*"|[^\s"]+/g;
+const WORD = /"[^"\\]*(?:\\.[^"\\]*)*"|[^\s"]+/g;
 
 /** @throws ExitError a usage error that names the statement */
 export function parseTxn(statements: readonly string[]): TxnScript {

@@ -12,6 +12,14 @@ const CITY = { 'city/1': 'Málaga', 'city/2': '5 €' };
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
+test('[CLI-7] import reads a JSON value of many megabytes', async () => {
+  const value = 'x'.repeat(7 * 2 ** 20);
+  const kvs = [{ key: base64('large'), create_revision: 2, value: base64(value) }];
+  const text = `{"header":{"cluster_id":14841639068965178418},"kvs":${JSON.stringify(kvs)}}`;
+  const { records, faults } = await read(text, {}, 2 ** 20);
+  assert.deepEqual([faults, records.map((one) => one.value.length)], [[], [value.length]]);
+});
+
 test('[CLI-7] import reads what Consul and etcd export', async () => {
   const rate = { key: 'config/rate', flags: 0, value: base64('100') };
   const empty = { key: 'config/', flags: 42, value: '' };

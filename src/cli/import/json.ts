@@ -12,7 +12,7 @@ import {
 import { bad, recordOf, type Parsed } from './record.ts';
 
 /** Matches the strings and numbers in a JSON text. */
-const TOKENS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
+const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /** A JavaScript number holds up to this many decimal digits without rounding. */
 const SAFE_DIGITS = 15;
 
