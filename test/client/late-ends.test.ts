@@ -16,7 +16,7 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
   const locks = {
     claims,
     work: new PendingWork(),
-    fences: { granted: () => ({ handles: 0 }), leave: () => undefined },
+    fences: { granted: () => ({ addHandle: () => undefined }), leave: () => undefined },
     unlock: () => {
       const error = outcomes.shift();
       return error === undefined ? Promise.resolve() : Promise.reject(error);

@@ -49,6 +49,8 @@ export class Hold implements Lock {
   readonly #acting: ActingSession;
   /** Whether this hold counts in its fence, which it does until its caller first ends it. */
   #isFenced = true;
+  /** Stands for this hold in its fence. A circular reference would break `JSON.stringify`. */
+  readonly #handle = {};
   /** The lock session that this hold keeps open, until the hold has ended. */
   #lockSession: LockSession | undefined = undefined;
   /**
@@ -73,7 +75,7 @@ export class Hold implements Lock {
     this.#acting = acting;
     this.claim = claim;
     this.fence = host.fences.granted(entry, acting);
-    this.fence.addHandle(this);
+    this.fence.addHandle(this.#handle);
     this.fence.wasPut ||= claim.wasPut;
     claim.onForcedRelease = (error) => {
       this.fence.removal = error;
@@ -126,7 +128,7 @@ export class Hold implements Lock {
 
   /** Records that the caller no longer acts as the holder. */
   endFence(): void {
-    if (this.#isFenced) this.#host.fences.leave(this.fence, this);
+    if (this.#isFenced) this.#host.fences.leave(this.fence, this.#handle);
     this.#isFenced = false;
   }
 
