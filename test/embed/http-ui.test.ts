@@ -199,7 +199,7 @@ test('[HTTP-24] changes that did not fit are counted', async () => {
 test('[HTTP-22] a value that is too long is rejected with the reason', async () => {
   const { status, text } = await ask('PUT', 'key', { key: 'long', value: 'x'.repeat(5_000_000) });
   assert.equal(status, 413);
-  assert.match(text, /at most 4194304 bytes/);
+  assert.match(text, /must not exceed 4194304 bytes/);
   // On the same connection.
   assert.deepEqual(Object.keys(await get('key?key=long')), ['revision']);
 });

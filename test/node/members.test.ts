@@ -222,7 +222,10 @@ test('[NODE-35] a node that only its own list names reports that it must be adde
   const extended = new Map([...cluster.peers, [id('d'), 'd:1'] as const]);
   const joined = cluster.start('d', extended);
   await cluster.world.until('it has started', () => joined.isStarted);
-  assert.match(await unserved(cluster, joined), /^no-quorum .*: d has no place .* member add/);
+  assert.match(
+    await unserved(cluster, joined),
+    /^no-quorum .*: d is not a cluster member yet.* member add/,
+  );
   const add = { type: 'add', id: id('d'), address: 'd:1', promote: true } as const;
   assert.equal(await change(cluster, cluster.currentLeader()!, add), 'done');
   assert.match(await cluster.write(joined, 'from d'), /^from d#1@/);

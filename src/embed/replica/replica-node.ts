@@ -138,9 +138,11 @@ class ReplicaNode extends ClientNode {
     if (this.#listeners.tls?.ca !== undefined) return;
     const statuses = await client.status();
     if (!statuses.some(({ status }) => status?.open !== undefined)) return;
-    const rule =
-      'this cluster has authentication enabled, so its replicas need a shared certificate';
-    throw new HoldfastError('configuration-mismatch', `${rule}: give all of them tls with ca`);
+    const rule = 'this cluster has authentication enabled, so its replicas need one certificate';
+    throw new HoldfastError(
+      'configuration-mismatch',
+      `${rule}: give all of them the same tls.key, tls.cert and tls.ca`,
+    );
   }
 
   status(): NodeStatus {

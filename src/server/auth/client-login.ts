@@ -138,7 +138,8 @@ export class ClientLogin {
   #actFor(login: number): LoginResponse | HoldfastError {
     const isAllowed = this.id === NODE || this.id === login;
     if (!isAllowed || this.#logins.userOf(login) === undefined) {
-      const rule = 'only a node may act for other users, and only with valid credentials';
+      const rule =
+        'the credential is no longer valid, or is not that of this connection: log in again';
       return new HoldfastError('not-logged-in', rule);
     }
     this.#proven = login;

@@ -29,9 +29,13 @@ export function checkCommand(
 }
 
 export function notForClients(): HoldfastError {
-  const batch = `a batch above ${MAX_BATCH_BYTES} bytes or with a part above ${MAX_PART_BYTES}`;
+  const batch = `a batch above ${MAX_BATCH_BYTES} bytes or with a command above ${MAX_PART_BYTES}`;
   const why = `it is malformed, or reserved for the leader, or ${batch}`;
-  return new HoldfastError('invalid-command', `clients cannot send this command: ${why}`);
+  const remedy = "Holdfast's own client sends none of these: check the client's encoder";
+  return new HoldfastError(
+    'invalid-command',
+    `clients cannot send this command: ${why}. ${remedy}`,
+  );
 }
 
 /** The space that a command needs beside its key and value. */
