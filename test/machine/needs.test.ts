@@ -46,7 +46,8 @@ test('[SM-115] a command is rejected until the version that it needs is active',
 test('[SM-115] so it is in a cluster with one state machine of its own', async () => {
   const store = new MemoryLogStore();
   await using node = await Holdfast.start({ ...OPTIONS, stateMachine: older.create(), store });
-  await assert.rejects(newer.use(node).propose({ by: 1, twice: true }), TOO_EARLY);
+  const message = /needs version 2.*, and 1 is active/;
+  await assert.rejects(newer.use(node).propose({ by: 1, twice: true }), { ...TOO_EARLY, message });
   assert.equal((await newer.use(node).propose({ by: 1 })).result, 1);
 });
 
