@@ -216,7 +216,7 @@ async function migrate(cluster: Deployment, client: HoldfastClient): Promise<voi
   await client.raiseLevel(PATIENT);
   await cluster.until('version 2 is active on all', () =>
     [...cluster.running].every(({ lines }) =>
-      lines.some((line) => /version 2 .* force/.test(line)),
+      lines.some((line) => /version 2 .* is active/.test(line)),
     ),
   );
   const runs = [...cluster.running].map(({ lines }) => lines.filter((one) => one === 'migration'));
