@@ -26,7 +26,7 @@ export function dataDirectoryError(path: string, error: unknown): HoldfastError 
 }
 
 /** @deprecated Use `dataDirectoryError`. */
-export const unusablePlace: typeof dataDirectoryError = dataDirectoryError;
+export const unusablePlace: typeof dataDirectoryError = (...given) => dataDirectoryError(...given);
 
 /** Syncs a directory, which makes the names in it durable. */
 export function syncDirectory(path: string): void {

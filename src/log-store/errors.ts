@@ -20,7 +20,7 @@ export function corruptDataError(
 }
 
 /** @deprecated Use `corruptDataError`. */
-export const corruptData: typeof corruptDataError = corruptDataError;
+export const corruptData: typeof corruptDataError = (...given) => corruptDataError(...given);
 
 /**
  * The error for a native driver that was built for another version of Node.js or another machine,
