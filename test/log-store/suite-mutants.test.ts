@@ -70,19 +70,6 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
   test('the reference store itself passes', async () => {
     assert.equal(await killerOf(referenceSource()), undefined);
   });
-  test('[LOG-34] a pass names the files whose writes the suite could not see', async () => {
-    const imports = `import { execFileSync } from 'node:child_process';\n`;
-    const elsewhere = `execFileSync('sh', ['-c', flags === 'a' ? 'cat >>$0' : 'cat >$0', path], {
-      input: bytes,
-    }); return;`;
-    const source = referenceSource()
-      .replace(/function write\(.*/, (head) => `${head} ${elsewhere}`)
-      .replace(/function sync\(.*/, '$& return;');
-    const said: string[] = [];
-    const find = await suiteFor(imports + source);
-    await find(CASES['power cut'])({ diagnostic: (text) => said.push(text) });
-    assert.match(said.join(), /^not tested: whether the store syncs .*'1\.journal'/);
-  });
   test('[LOG-35] a store that serves recovered data without syncing them fails', async () => {
     const source = referenceSource().replace(/kind = .*/, '$& syncsAtOpen = true;');
     await assert.rejects(
@@ -108,4 +95,23 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
       assert.equal(await killerOf(source), /^survives: .{40}/.test(verdict) ? undefined : verdict);
     });
   }
+});
+
+// This store blocks the event loop, which would use up the deadlines of concurrent cases.
+describe('a store that writes through another process', () => {
+  before(() => void (process.env['TMPDIR'] = home));
+  after(() => void (process.env['TMPDIR'] = TMPDIR));
+  test('[LOG-34] a pass names the files whose writes the suite could not see', async () => {
+    const imports = `import { execFileSync } from 'node:child_process';\n`;
+    const elsewhere = `execFileSync('sh', ['-c', flags === 'a' ? 'cat >>$0' : 'cat >$0', path], {
+      input: bytes,
+    }); return;`;
+    const source = referenceSource()
+      .replace(/function write\(.*/, (head) => `${head} ${elsewhere}`)
+      .replace(/function sync\(.*/, '$& return;');
+    const said: string[] = [];
+    const find = await suiteFor(imports + source);
+    await find(CASES['power cut'])({ diagnostic: (text) => said.push(text) });
+    assert.match(said.join(), /^not tested: whether the store syncs .*'1\.journal'/);
+  });
 });
