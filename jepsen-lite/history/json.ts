@@ -1,7 +1,8 @@
+import { exactNumber } from './large-numbers.ts';
+
 /** Like `JSON.stringify`, for the values that users record. Database drivers return BigInts. */
 export function jsonText(value: unknown): string {
-  return JSON.stringify(value, (_, one: unknown) => {
-    if (typeof one !== 'bigint') return one;
-    return Number.isSafeInteger(Number(one)) ? Number(one) : String(one);
-  });
+  return JSON.stringify(value, (_, one: unknown) =>
+    typeof one === 'bigint' ? exactNumber(String(one)) : one,
+  );
 }

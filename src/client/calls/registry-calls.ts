@@ -21,8 +21,8 @@ import {
 import { readResponse } from '../link/errors.ts';
 import type { CallOutcome, Link, LinkResult, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { consistencyOf, parseDuration } from '../values/arguments.ts';
-import { type KindOfCall, knownOptions } from '../values/option-names.ts';
+import { consistencyOf } from '../values/arguments.ts';
+import { callTimeoutMs, type KindOfCall } from '../values/option-names.ts';
 import { withRemedy } from '../link/limit-remedy.ts';
 import { textOf } from '../values/records.ts';
 import type { RegistrySettings } from '../values/settings.ts';
@@ -90,10 +90,7 @@ export class RegistryCalls {
 
   /** Checks the names of a call's options, and returns the call's deadline. */
   deadline(options: CallOptions | undefined, kind?: KindOfCall): CallDeadline {
-    knownOptions(kind, options);
-    const timeout = options?.timeout;
-    const timeoutMs =
-      timeout === undefined ? this.settings.requestTimeoutMs : parseDuration(timeout, 'timeout');
+    const timeoutMs = callTimeoutMs(options, kind) ?? this.settings.requestTimeoutMs;
     return { deadlineMs: this.environment.now() + timeoutMs, signal: options?.signal };
   }
 

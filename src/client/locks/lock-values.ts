@@ -1,10 +1,10 @@
 /** Converts lock options and details between the public types and the registry's. */
-import type { CallOptions } from '../api/common.ts';
-import { knownOptions } from '../values/option-names.ts';
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
 import { parseDuration, parseTtl, show, wholeNumber } from '../values/arguments.ts';
+import { callTimeoutMs } from '../values/option-names.ts';
 import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
+import type { CallOptions } from '../api/common.ts';
 import type { LockDetails, LockOptions, LockPlace, WithLockOptions } from '../api/locks.ts';
 
 function termsOf(options: LockOptions): LockTerms {
@@ -100,8 +100,7 @@ function waitOf(options: LockOptions): number | undefined {
 /** Returns the rejection for invalid options, with which a call must not end its hold. */
 export function invalidOptions(options: CallOptions | undefined): Promise<never> | undefined {
   try {
-    knownOptions(undefined, options);
-    if (options?.timeout !== undefined) parseDuration(options.timeout, 'timeout');
+    callTimeoutMs(options);
     return undefined;
   } catch (error) {
     return Promise.reject(error);

@@ -39,6 +39,7 @@ import type { EdgeOptions, EntriesOptions, StoreOptions, TableOptions } from '..
 import type { OperationPutOptions, SwapOptions } from '../api/transactions.ts';
 import type { VerifyOptions } from '../api/verify.ts';
 import type { WatchOptions } from '../api/watches.ts';
+import { parseDuration } from './arguments.ts';
 
 type Names<Options extends object> = Readonly<Record<keyof Options & string, true>>;
 
@@ -279,6 +280,16 @@ export function knownOptions(kind: KindOfCall | undefined, options: object | und
     checkKnownOptions(kind === undefined || SHARED.has(kind) ? 'options' : kind, options, known);
   }
   if ('signal' in options) checkSignal(options.signal);
+}
+
+/** Checks the options of a call, and returns its `timeout` in milliseconds if it has one. */
+export function callTimeoutMs(
+  options: CallOptions | undefined,
+  kind?: KindOfCall,
+): number | undefined {
+  knownOptions(kind, options);
+  const timeout = options?.timeout;
+  return timeout === undefined ? undefined : parseDuration(timeout, 'timeout');
 }
 
 /** Checks the types of the options. Returns false at the first unknown name. */
