@@ -1,7 +1,7 @@
 /** Yields leaderships to any number of readers, and aborts the signal of each when it ends. */
 import { checkKnownOptions, checkSignal, HoldfastError, optionNames } from '../base/index.ts';
 import { sharedController } from '../client/time/waiting.ts';
-import { addAbortListener, checkOnRead, removeAbortListener } from '../system/index.ts';
+import { onAbort, checkOnRead } from '../system/index.ts';
 
 /** A period in which a node leads, and no other node can. */
 export interface NodeLeadership {
@@ -73,15 +73,14 @@ export class LeadershipFeed {
     checkKnownOptions('options', options, NAMES);
     const { signal } = options;
     checkSignal(signal);
-    const end = (): void => reader.end();
+    const ignoreAbort = onAbort(signal, () => reader.end());
     const reader = new Reader(() => {
       this.#readers.delete(reader);
-      removeAbortListener(signal, end);
+      ignoreAbort();
     });
     this.#readers.add(reader);
     if (this.#present !== undefined) reader.offer(this.#present.leadership);
     if (this.#isOver || signal?.aborted === true) reader.end();
-    else addAbortListener(signal, end);
     return reader;
   }
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { HoldfastError, isBytes, optionNames, type Consistency } from '../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../system/index.ts';
+import { onAbort } from '../system/index.ts';
 import {
   NodeControls,
   callOptions,
@@ -118,7 +118,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   const startLog = new StartLog(resolved.id, log, options);
   void node.stopped.then(() => listener.close());
   const abort = (): void => void node.stop();
-  addAbortListener(signal, abort);
+  const ignoreAbort = onAbort(signal, abort);
   try {
     // The signal may have been aborted while the port for HTTP was opened.
     checkNotAborted(signal);
@@ -128,7 +128,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
     throw startError(error, signal);
   } finally {
     startLog.end();
-    removeAbortListener(signal, abort);
+    ignoreAbort();
   }
   node.showOn(listener, resolved.clusterName, tls);
   return node;

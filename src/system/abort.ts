@@ -4,51 +4,61 @@ interface Abortable {
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
-interface Listening {
-  readonly listeners: Set<() => void>;
-  readonly fire: () => void;
+/**
+ * A listener in a ring, which costs less than a `Set` when listeners come and go: see `IdTable`.
+ */
+class Listening {
+  readonly listener: () => void;
+  previous: Listening = this;
+  next: Listening = this;
+
+  constructor(listener: () => void) {
+    this.listener = listener;
+  }
 }
 
-const listening = new WeakMap<Abortable, Listening>();
+/** The ring of each signal begins at its native listener. */
+const rings = new WeakMap<Abortable, Listening>();
 
 /**
- * Calls `listener` when the signal aborts. All listeners of a signal share one native listener.
- * Otherwise Node.js would warn of a memory leak once a program passes the same signal, such as its
- * shutdown signal, to more than ten calls at a time.
+ * Calls `listener` when the signal aborts, and returns a function that removes it. All listeners of
+ * a signal share one native listener. Otherwise Node.js would warn of a memory leak once a program
+ * passes the same signal, such as its shutdown signal, to more than ten calls at a time.
  */
-export function addAbortListener(signal: Abortable | undefined, listener: () => void): void {
+export function onAbort(signal: Abortable | undefined, listener: () => void): () => void {
   if (!(signal instanceof AbortSignal)) {
     signal?.addEventListener('abort', listener);
-    return;
+    return () => signal?.removeEventListener('abort', listener);
   }
-  let shared = listening.get(signal);
-  if (shared === undefined) {
-    const listeners = new Set<() => void>();
-    const fire = (): void => {
-      forget(signal, fire);
-      for (const each of listeners) each();
-    };
-    shared = { listeners, fire };
-    listening.set(signal, shared);
-    signal.addEventListener('abort', fire);
-  }
-  shared.listeners.add(listener);
+  const ring = rings.get(signal) ?? newRing(signal);
+  const own = new Listening(listener);
+  own.previous = ring.previous;
+  own.next = ring;
+  ring.previous = ring.previous.next = own;
+  return () => {
+    if (own.next === own) return;
+    own.previous.next = own.next;
+    own.next.previous = own.previous;
+    own.previous = own.next = own;
+    if (ring.next === ring) forget(signal, ring);
+  };
 }
 
-export function removeAbortListener(signal: Abortable | undefined, listener: () => void): void {
-  if (signal === undefined) return;
-  const shared = listening.get(signal);
-  if (shared === undefined) {
-    signal.removeEventListener('abort', listener);
-    return;
-  }
-  shared.listeners.delete(listener);
-  if (shared.listeners.size === 0) forget(signal, shared.fire);
+function newRing(signal: Abortable): Listening {
+  const ring = new Listening(() => {
+    forget(signal, ring);
+    const listeners: (() => void)[] = [];
+    for (let one = ring.next; one !== ring; one = one.next) listeners.push(one.listener);
+    for (const listener of listeners) listener();
+  });
+  rings.set(signal, ring);
+  signal.addEventListener('abort', ring.listener);
+  return ring;
 }
 
-function forget(signal: Abortable, fire: () => void): void {
-  listening.delete(signal);
-  signal.removeEventListener('abort', fire);
+function forget(signal: Abortable, ring: Listening): void {
+  if (rings.get(signal) === ring) rings.delete(signal);
+  signal.removeEventListener('abort', ring.listener);
 }
 
 /**

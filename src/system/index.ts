@@ -1,5 +1,5 @@
 /** The clock and the timers of this machine, and guarded calls of the user's callbacks. */
-export { addAbortListener, checkOnRead, removeAbortListener } from './abort.ts';
+export { checkOnRead, onAbort } from './abort.ts';
 export { Alarms, alarms, MAX_TIMER_MS } from './alarms.ts';
 export { abortDetached, bindContext, callGuarded, publishGuarded, unawaited } from './callbacks.ts';
 export { type ClockSources, MachineClock, machineClock } from './machine-clock.ts';

@@ -6,7 +6,7 @@ import {
   type Request,
   type Response,
 } from '../../protocol/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import { type Exchange } from '../link/connection.ts';
 import { dateOf, type ClientEnvironment } from '../time/environment.ts';
 import { errorFromWire } from '../link/errors.ts';
@@ -89,6 +89,7 @@ class BackupCall implements Exchange {
   readonly #connection: Connection;
   readonly #source: BackupSource;
   readonly #options: BackupOptions;
+  readonly #ignoreAbort: (() => void) | undefined;
   readonly #cancelTimer: () => void;
   readonly #chunks: Uint8Array[] = [];
   #start: (outcome: BackupOrigin | HoldfastError) => void = () => {};
@@ -118,7 +119,7 @@ class BackupCall implements Exchange {
         arrival: () => undefined,
       },
     });
-    addAbortListener(signal, this.#abort);
+    this.#ignoreAbort = onAbort(signal, () => this.#abort());
     if (signal?.aborted === true) this.#abort();
     else this.#connection.connect();
   }
@@ -191,16 +192,16 @@ class BackupCall implements Exchange {
     this.#finish(new HoldfastError('closed', 'the backup was cancelled'));
   }
 
-  readonly #abort = (): void => {
+  #abort(): void {
     const cause: unknown = this.#options.signal?.reason;
     this.#finish(new HoldfastError('aborted', 'the backup was aborted by its signal', { cause }));
-  };
+  }
 
   #finish(error: HoldfastError | undefined): void {
     if (this.#end !== undefined) return;
     this.#end = { error };
     this.#cancelTimer();
-    removeAbortListener(this.#options.signal, this.#abort);
+    this.#ignoreAbort?.();
     this.#start(error ?? new HoldfastError('internal', 'the backup ended before it began'));
     this.#wake();
     this.#connection.forget(this.#id);

@@ -8,7 +8,8 @@ export function withCaller<T>(call: Promise<T>): Promise<T> {
   return call.catch(addCaller);
 }
 
-function addCaller(error: unknown): never {
+/** Throws the error, with the functions that await the caller in its stack. */
+export function addCaller(error: unknown): never {
   const here: { stack?: unknown } = {};
   Error.captureStackTrace(here, addCaller);
   const { stack } = here;

@@ -1,9 +1,9 @@
 /** Keeps the writes of one client in order; see docs/internals/decisions/write-order.md. */
 import { HoldfastError } from '../../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import { copyOf } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { Deadlines, type Expiring } from '../time/deadlines.ts';
+import { Alarm, Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError } from '../time/waiting.ts';
 import type { ActingSession } from './acting-session.ts';
@@ -64,7 +64,7 @@ type SendTombstone = (abandoned: Numbered) => Promise<void>;
 export class WriteQueue {
   readonly #environment: ClientEnvironment;
   readonly #sendTombstone: SendTombstone;
-  readonly #deadlines: Deadlines<Expiring>;
+  readonly #deadlines: Deadlines<Alarm>;
   /** Closes the ring of places: `next` is the first one, and `previous` the last. */
   readonly #end = new Place();
   /** New writes are inserted before this place. */
@@ -263,12 +263,12 @@ export class WriteQueue {
     const { deadlineMs, signal } = write.deadline;
     const abort = (): void => write.giveUp(abortError(signal!, 'the write'));
     if (signal?.aborted === true) return abort();
-    const timeout = { deadlineMs, slot: -1, expire: () => write.giveUp(notSentInTime()) };
+    const timeout = new Alarm(deadlineMs, () => write.giveUp(notSentInTime()));
     this.#deadlines.add(timeout);
-    if (signal !== undefined) addAbortListener(signal, abort);
+    const ignoreAbort = onAbort(signal, abort);
     place.stopWaiting = () => {
       place.stopWaiting = undefined;
-      removeAbortListener(signal, abort);
+      ignoreAbort();
       this.#deadlines.delete(timeout);
       if (this.#deadlines.size === 0) this.#deadlines.disarm();
     };

@@ -47,8 +47,12 @@ export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): 
  * steps: the failed step had no effect, but an earlier write of the same call did.
  */
 export function throwAsUnknown(error: unknown): never {
+  throw asUnknown(error);
+}
+
+export function asUnknown(error: unknown): unknown {
   const isUntrue = error instanceof HoldfastError && error.outcome === 'not-applied';
-  throw isUntrue ? copyOf(error, 'unknown') : error;
+  return isUntrue ? copyOf(error, 'unknown') : error;
 }
 
 /**

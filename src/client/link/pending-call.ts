@@ -1,5 +1,5 @@
 import { HoldfastError, type Outcome } from '../../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import type { Expiring } from '../time/deadlines.ts';
 import type { StopSignal } from '../time/waiting.ts';
@@ -43,7 +43,7 @@ export class PendingCall implements Exchange, Expiring {
   slot = -1;
   readonly #host: CallHost;
   readonly #outcome: CallOutcome;
-  readonly #abort: (() => void) | undefined;
+  readonly #ignoreAbort: (() => void) | undefined;
   #connection: Connection | undefined = undefined;
   #id = 0;
   #sentAtMs = 0;
@@ -64,7 +64,7 @@ export class PendingCall implements Exchange, Expiring {
     this.deadlineMs = deadlineMs;
     this.#host = host;
     this.#outcome = outcome;
-    this.#abort = call.signal === undefined ? undefined : this.#abortBy(call.signal);
+    this.#ignoreAbort = call.signal && this.#abortBy(call.signal);
   }
 
   /** Whether the call may have been applied, or may be applied later, if it is abandoned now. */
@@ -164,14 +164,12 @@ export class PendingCall implements Exchange, Expiring {
   }
 
   #abortBy(signal: StopSignal): () => void {
-    const abort = (): void => this.fail(abortedBy(signal));
-    addAbortListener(signal, abort);
-    return abort;
+    return onAbort(signal, () => this.fail(abortedBy(signal)));
   }
 
   #end(): void {
     this.#done = true;
-    if (this.#abort !== undefined) removeAbortListener(this.call.signal, this.#abort);
+    this.#ignoreAbort?.();
     this.#cancelPause?.();
     this.#connection?.forget(this.#id);
     this.#connection = undefined;

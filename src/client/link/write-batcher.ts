@@ -1,7 +1,7 @@
 /** Batches the writes that a program makes in one tick into one request. */
 import { supports, type HoldfastError } from '../../base/index.ts';
 import { encodeBatch, MAX_PART_BYTES, splitResults } from '../../registry/schema/index.ts';
-import { addAbortListener, queueMicrotask, removeAbortListener } from '../../system/index.ts';
+import { onAbort, queueMicrotask } from '../../system/index.ts';
 import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
@@ -29,7 +29,7 @@ type Send = (call: LinkCall, outcome: CallOutcome) => SentCall | undefined;
 class Part {
   readonly call: BatchableCall;
   readonly #outcome: CallOutcome;
-  readonly #abort: (() => void) | undefined;
+  readonly #ignoreAbort: (() => void) | undefined;
   /** The batched call that contains this write, once it was sent. */
   sentWith: SentCall | undefined;
   isOver = false;
@@ -39,11 +39,10 @@ class Part {
     this.#outcome = outcome;
     const { signal } = call;
     if (signal === undefined) return;
-    this.#abort = () => {
+    this.#ignoreAbort = onAbort(signal, () => {
       const isInDoubt = this.sentWith?.inDoubt === true;
       this.leave()?.failed(abortedBy(signal, isInDoubt ? 'unknown' : 'not-applied'));
-    };
-    addAbortListener(signal, this.#abort);
+    });
   }
 
   /**
@@ -53,7 +52,7 @@ class Part {
   leave(): CallOutcome | undefined {
     if (this.isOver) return undefined;
     this.isOver = true;
-    if (this.#abort !== undefined) removeAbortListener(this.call.signal, this.#abort);
+    this.#ignoreAbort?.();
     return this.#outcome;
   }
 }

@@ -19,9 +19,10 @@ import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { KeyCommand } from '../keys/key-writes.ts';
 import { ClientSession } from '../sessions/client-session.ts';
-import { pause } from '../time/waiting.ts';
+import { pause, without } from '../time/waiting.ts';
 import { sessionIdOf } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
+import { NameTable } from './name-table.ts';
 
 /** The most lost locks that stay fenced although their callers never end their holds. */
 const MAX_LOST = 65_536;
@@ -63,7 +64,7 @@ export class Fence implements QueueEntryRef {
   }
 
   addHandle(handle: object): void {
-    this.handles = [...this.handles, handle];
+    this.handles = this.handles.length === 0 ? [handle] : [...this.handles, handle];
   }
 
   addPut(): void {
@@ -101,7 +102,7 @@ export class Fence implements QueueEntryRef {
 /** The fences of one client. */
 export class Fences {
   readonly #calls: RegistryCalls;
-  readonly #byName = new Map<ByteString, readonly Fence[]>();
+  readonly #byName = new NameTable<readonly Fence[]>();
   #count = 0;
   #sweepAt = SWEEP_STEP;
 
@@ -123,7 +124,7 @@ export class Fences {
       return same;
     }
     const fence = new Fence(entry, acting, this.#isChecked);
-    this.#byName.set(entry.name, [...others, fence]);
+    this.#byName.set(entry.name, others.length === 0 ? [fence] : [...others, fence]);
     this.#count++;
     for (const other of others) {
       const isReplaced = other.session === fence.session || (other.isOwn && fence.isOwn);
@@ -141,7 +142,7 @@ export class Fences {
 
   /** Ends a hold with a handle, unless it has ended before. */
   leave(fence: Fence, handle: object): void {
-    fence.handles = fence.handles.filter((one) => one !== handle);
+    fence.handles = without(fence.handles, handle);
     this.#removeIfUnused(fence);
   }
 
@@ -254,7 +255,7 @@ export class Fences {
   }
 
   *#inRange({ start, end }: KeyRange, ref: SessionRef | undefined): Generator<Fence | undefined> {
-    for (const name of this.#byName.keys()) {
+    for (const [name] of this.#byName) {
       if (name >= start && (end === undefined || name < end)) yield this.#find(name, ref);
     }
   }
@@ -300,10 +301,7 @@ export class Fences {
     if (!fences.includes(fence)) return;
     this.#count--;
     if (fences.length === 1) this.#byName.delete(fence.name);
-    else {
-      const others = fences.filter((one) => one !== fence);
-      this.#byName.set(fence.name, others);
-    }
+    else this.#byName.set(fence.name, without(fences, fence));
   }
 
   /**
@@ -313,7 +311,7 @@ export class Fences {
   #sweep(): void {
     const { sessions } = this.#calls;
     const lost: Fence[] = [];
-    for (const fence of [...this.#byName.values()].flat()) {
+    for (const fence of [...this.#byName].flatMap(([, fences]) => fences)) {
       if (fence.loss === undefined) continue;
       const isNeeded = fence.isOwn || !fence.hasSessionEnded || sessions.isGivenUp(fence.session);
       if (isNeeded) lost.push(fence);

@@ -23,7 +23,7 @@ export interface HoldHost {
   readonly work: PendingWork;
   readonly fences: Fences;
   readonly claims: LockClaims;
-  unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
+  unlock(entry: QueueEntry, acting: ActingSession, options?: CallOptions): Promise<unknown>;
   persistently(session: number, work: () => Promise<void>): Promise<void>;
   waitOutLoss(entry: HeldEntry, acting: ActingSession, claim: Claim): Promise<void>;
   releaseInBackground(entry: QueueEntry, claim: Claim): void;
@@ -192,14 +192,17 @@ export class Hold implements Lock {
       this.#released = this.#end(options);
       // This settles before the caller goes on, whose next `lock` would otherwise wait for it.
       this.#host.claims.releasing(this.entry, this.#released);
-      this.#host.work.track(this.#released);
     }
     return this.#released;
   }
 
   async #end(options: CallOptions | undefined): Promise<void> {
+    this.#host.work.begin();
     try {
-      await this.#release(options);
+      const releasing = this.#release(options);
+      await releasing;
+      if (releasing !== undefined) this.claim.gone();
+      this.#leaveSession();
     } catch (error) {
       this.#released = undefined;
       this.claim.stopCounting();
@@ -216,24 +219,25 @@ export class Hold implements Lock {
       if (this.#cancelWatch !== undefined && this.#loss === undefined) this.watched();
       this.#loss?.watch();
       throw error;
+    } finally {
+      this.#host.work.end();
     }
-    this.#leaveSession();
   }
 
-  async #release(options: CallOptions | undefined): Promise<void> {
-    if (this.closesSession) {
-      await this.#closeSession(options);
-    } else if (this.claim.isBorrowed) {
-      return this.claim.leave();
+  /** Returns the request that removes the queue entry, unless the entry stays for other callers. */
+  #release(options: CallOptions | undefined): Promise<unknown> | undefined {
+    if (this.closesSession) return this.#closeSession(options);
+    if (this.claim.isBorrowed) {
+      this.claim.leave();
     } else if (this.claim.isShared() || this.fence.functions > 0) {
       // The removal waits for the other callers, and is dropped if one of them releases the lock.
       // After a loss no claim is left, and the last function that returns releases it.
-      return this.#host.releaseInBackground(this.entry, this.claim);
+      this.#host.releaseInBackground(this.entry, this.claim);
     } else {
       this.claim.stopCounting();
-      await this.#host.unlock(this.entry, this.#acting, options);
+      return this.#host.unlock(this.entry, this.#acting, options);
     }
-    this.claim.gone();
+    return undefined;
   }
 
   /** The session is over for this client even if that fails, so the close is then retried. */

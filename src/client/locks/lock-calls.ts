@@ -64,7 +64,7 @@ export class LockCalls {
   async lock(name: Key, options: LockOptions): Promise<Lock> {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
-    return (await this.locks.work.add(this.#holdIn(key, lockRequest(options)))).watched();
+    return (await this.#holdIn(key, lockRequest(options))).watched();
   }
 
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
@@ -132,10 +132,8 @@ export class LockCalls {
    * @param label describes the session of its own, in `holdfast session list`
    */
   hold(name: ByteString, request: LockRequest, label = `lock ${textOf(name)}`): Promise<Hold> {
-    const isGiven = request.options.session !== undefined;
-    return this.locks.work.add(
-      isGiven ? this.#holdIn(name, request) : this.#holdInNewSession(name, request, label),
-    );
+    if (request.options.session !== undefined) return this.#holdIn(name, request);
+    return this.locks.work.add(this.#holdInNewSession(name, request, label));
   }
 
   /** Takes a lock in `session`, by default that of the options or else the registry's own. */
@@ -146,14 +144,19 @@ export class LockCalls {
   ): Promise<Hold> {
     this.locks.throwIfClosing();
     const deadline = this.locks.deadlineOf(request);
-    const hold = await this.#inSession(session, deadline, (acting) => {
-      if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
-      return this.locks.lock(name, acting, request);
-    });
-    const lockSession = this.#lockSessions.find(hold.entry.session);
-    if (lockSession?.name === name) hold.keepOpen(lockSession);
-    else lockSession?.granted(name, hold.claim);
-    return hold;
+    this.locks.work.begin();
+    try {
+      const hold = await this.#inSession(session, deadline, (acting) => {
+        if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
+        return this.locks.lock(name, acting, request);
+      });
+      const lockSession = this.#lockSessions.find(hold.entry.session);
+      if (lockSession?.name === name) hold.keepOpen(lockSession);
+      else lockSession?.granted(name, hold.claim);
+      return hold;
+    } finally {
+      this.locks.work.end();
+    }
   }
 
   async #holdInNewSession(name: ByteString, request: LockRequest, label: string): Promise<Hold> {

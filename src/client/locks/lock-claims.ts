@@ -5,6 +5,7 @@ import type {
   QueueEntryRef,
   SessionId,
 } from '../../registry/schema/index.ts';
+import { NameTable } from './name-table.ts';
 
 interface Removal {
   readonly token: FencingToken | undefined;
@@ -185,7 +186,7 @@ export class Claim {
 }
 
 /** The claimed queue entries, by lock name and then by session. */
-type Entries = Map<ByteString, Map<SessionId, ClaimedEntry>>;
+type Entries = NameTable<Map<SessionId, ClaimedEntry>>;
 
 /**
  * The callers that share one session's entry in a lock queue, and any removal of the entry that new
@@ -247,7 +248,7 @@ class ClaimedEntry {
  * only when the last caller gives up, and a new caller waits until a removal has finished.
  */
 export class LockClaims {
-  readonly #entries: Entries = new Map();
+  readonly #entries: Entries = new NameTable();
 
   /**
    * Registers a caller that uses the session's entry in the lock's queue, and returns its claim.

@@ -2,7 +2,7 @@ import { HoldfastError, supports, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
-import { throwAsUnknown } from '../link/errors.ts';
+import { asUnknown } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { Fences } from './fences.ts';
 import { Hold, type HoldHost, isOver } from './hold.ts';
@@ -24,11 +24,11 @@ import type { CallOptions } from '../api/common.ts';
 import type { Transaction } from '../api/transactions.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { type CommandResult, resultOf } from '../calls/results.ts';
-import { withCaller } from '../calls/caller-trace.ts';
+import { addCaller } from '../calls/caller-trace.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import { type Applied, NO_OP, type Prepared, type RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { Deadlines, type Expiring } from '../time/deadlines.ts';
+import { Alarm, Deadlines } from '../time/deadlines.ts';
 
 const CLEANUP_TIMEOUT_MS = 5_000;
 /** How long after a grant `lock` starts to watch for the lock's loss. Short holds need no watch. */
@@ -65,7 +65,7 @@ export class Locks implements HoldHost {
   /** Aborts the releases in the background. */
   readonly #closed = sharedController();
   /** The deadlines at which to start watching newly acquired locks for loss. */
-  readonly #unwatched: Deadlines<Expiring>;
+  readonly #unwatched: Deadlines<Alarm>;
   #suspectedLeft = MAX_SUSPECTED;
   #hasWarnedOfTimeout = false;
 
@@ -75,13 +75,9 @@ export class Locks implements HoldHost {
     this.#unwatched = new Deadlines(calls.environment);
   }
 
-  lock(name: ByteString, acting: ActingSession, request: LockRequest): Promise<Hold> {
-    return withCaller(this.#lock(name, acting, request));
-  }
-
-  async #lock(name: ByteString, acting: ActingSession, request: LockRequest): Promise<Hold> {
+  async lock(name: ByteString, acting: ActingSession, request: LockRequest): Promise<Hold> {
     const begunAtMs = this.#calls.environment.now();
-    const end = this.#waitEnd(acting, request.options.signal, textOf(name));
+    const end = this.#waitEnd(acting, request.options.signal, name);
     try {
       end.throwIfEnded();
       const claim =
@@ -109,8 +105,10 @@ export class Locks implements HoldHost {
       // Report the outcome `unknown`: the queue entry may exist and hold the lock until it is
       // removed in the background. `lock-timeout` keeps its own outcome, since that code only
       // promises that the entry is abandoned.
-      if (isInDoubt && end.error?.code !== 'lock-timeout') throwAsUnknown(end.error ?? error);
-      throw end.error ?? error;
+      const reason = end.error ?? error;
+      return addCaller(
+        isInDoubt && end.error?.code !== 'lock-timeout' ? asUnknown(reason) : reason,
+      );
     } finally {
       end.dispose();
     }
@@ -195,7 +193,7 @@ export class Locks implements HoldHost {
     acting: ActingSession,
     deadline: CallDeadline,
   ): Promise<Claim> {
-    const end = this.#waitEnd(acting, deadline.signal, textOf(name));
+    const end = this.#waitEnd(acting, deadline.signal, name);
     try {
       return await this.#enter(name, acting, deadline, end);
     } finally {
@@ -210,20 +208,16 @@ export class Locks implements HoldHost {
     return { deadlineMs, signal: options.signal };
   }
 
-  /** Releases a lock, given the holder's session and token. */
-  async unlock(
-    place: QueueEntryRef,
-    acting: ActingSession,
-    options: CallOptions | undefined,
-  ): Promise<void> {
+  /** Releases a lock, given the holder's session and token. The options must be valid. */
+  unlock(place: QueueEntryRef, acting: ActingSession, options?: CallOptions): Promise<unknown> {
     const { name, session, token } = place;
     if (this.#calls.sessions.isLeftToCluster(session)) {
       const message = `lock '${textOf(name)}' was lost with session ${session}, which expires`;
-      throw new HoldfastError('session-expired', message);
+      return Promise.reject(new HoldfastError('session-expired', message));
     }
     const command = { type: 'unlock', name, session, token } as const;
     const deadline = this.#calls.deadline(options);
-    await this.#calls.proposeAs(command, acting, deadline, false, (attempt) => {
+    return this.#calls.proposeAs(command, acting, deadline, false, (attempt) => {
       this.#calls.settle(attempt);
       if (attempt.isOrdered && attempt.sequence > 0) return;
       // It may take effect after a later `lock`, which must therefore wait and get a new token.
@@ -285,8 +279,7 @@ export class Locks implements HoldHost {
     acting: ActingSession,
     lost: (error: HoldfastError) => void,
   ): WaitEnd {
-    const name = textOf(entry.name);
-    const end = this.#waitEnd(acting, undefined, name);
+    const end = this.#waitEnd(acting, undefined, entry.name);
     // Calls `lost` synchronously and not through a promise, so that the lock holder learns of the
     // loss before any other code runs.
     const ended = (): void => {
@@ -296,7 +289,7 @@ export class Locks implements HoldHost {
     ended();
     void entry.deadline?.follow(end);
     untilLost(this.#calls, entry, entry.revision, end).catch((error: unknown) => {
-      if (end.error === undefined) lost(asLoss(error, name));
+      if (end.error === undefined) lost(asLoss(error, textOf(entry.name)));
     });
     return end;
   }
@@ -319,8 +312,7 @@ export class Locks implements HoldHost {
    * Calls `watch` once a lock has been held for `UNWATCHED_MS`. Returns a function to cancel that.
    */
   watchLater(watch: () => void): () => void {
-    const deadlineMs = this.#calls.environment.now() + UNWATCHED_MS;
-    const one: Expiring = { deadlineMs, slot: -1, expire: watch };
+    const one = new Alarm(this.#calls.environment.now() + UNWATCHED_MS, watch);
     this.#unwatched.add(one);
     return () => this.#unwatched.delete(one);
   }
@@ -340,14 +332,14 @@ export class Locks implements HoldHost {
     this.#unwatched.disarm();
   }
 
-  #waitEnd(acting: ActingSession, signal: StopSignal | undefined, name: string): WaitEnd {
+  #waitEnd(acting: ActingSession, signal: StopSignal | undefined, name: ByteString): WaitEnd {
     const end = new WaitEnd().onAbortOf(this.#closing.signal, registryClosed);
     if (acting instanceof ClientSession) {
-      end.onAbortOf(acting.signal, () => sessionLost(acting.signal, name));
+      end.onAbortOf(acting.signal, () => sessionLost(acting.signal, textOf(name)));
     }
-    const aborted = (): HoldfastError =>
-      new HoldfastError('aborted', `waiting for lock '${name}' was aborted by its signal`);
-    return end.onAbortOf(signal, aborted);
+    if (signal === undefined) return end;
+    const text = `waiting for lock '${textOf(name)}' was aborted by its signal`;
+    return end.onAbortOf(signal, () => new HoldfastError('aborted', text));
   }
 
   /** Joins the lock's queue. If the outcome is unknown, the entry is removed in the background. */

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import { ClientSession } from '../sessions/client-session.ts';
 import { MapAccess } from './map-access.ts';
 import type { ByteString, MapOptions as StoredOptions } from '../../registry/schema/index.ts';
@@ -82,9 +82,7 @@ export class MapOpening {
       else closed(reasonOf(signal));
     };
     if (signal.aborted) ended();
-    else addAbortListener(signal, ended);
-    const release = (): void => removeAbortListener(signal, ended);
-    addAbortListener(keeping, release);
+    else onAbort(keeping, onAbort(signal, ended));
   }
 
   async #openAgain(): Promise<void> {

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { KEEP_RECEIVED } from '../watches/watch-stream.ts';
@@ -69,12 +69,8 @@ export class MapFeed<T> implements MapSubscription<T> {
     const endWithMap = (): void => this.#controller.abort(KEEP_RECEIVED);
     if (options.signal?.aborted === true) end();
     if (source?.signal.aborted === true) endWithMap();
-    addAbortListener(options.signal, end);
-    addAbortListener(source?.signal, endWithMap);
-    this.#release = () => {
-      removeAbortListener(options.signal, end);
-      removeAbortListener(source?.signal, endWithMap);
-    };
+    const releases = [onAbort(options.signal, end), onAbort(source?.signal, endWithMap)];
+    this.#release = () => releases.forEach((release) => release());
     this.#beginning = options.initial === true ? this.#beginWhole() : this.#beginAt(from);
     this.started = this.#beginning.then(({ revision }) => ({ revision }));
     // Avoids an unhandled rejection if `started` is ignored. The iteration throws the error too.

@@ -12,6 +12,21 @@ export interface Expiring {
 }
 
 /**
+ * Calls a function at a deadline. V8 may allocate an object literal in old memory, where it keeps
+ * the function's variables alive after its end. A lock then took its client a fifth longer.
+ */
+export class Alarm implements Expiring {
+  readonly deadlineMs: number;
+  readonly expire: () => void;
+  slot = -1;
+
+  constructor(deadlineMs: number, expire: () => void) {
+    this.deadlineMs = deadlineMs;
+    this.expire = expire;
+  }
+}
+
+/**
  * Expires items whose deadline has passed. All items share one timer, which is set for the earliest
  * deadline and checks all items when it fires. So a call that completes in time costs a list entry
  * but no timer. The timer stays set while the list is empty; otherwise a client that makes one call

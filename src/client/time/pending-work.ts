@@ -25,10 +25,13 @@ export class PendingWork {
     return begin().then(this.#resolved, this.#rejected);
   }
 
-  /** Like `add`, for work whose result the caller does not await. */
-  track(work: Promise<unknown>): void {
+  /** Like `add`, without another promise. The caller must call `end`. */
+  begin(): void {
     this.#count++;
-    work.then(this.#done, this.#done);
+  }
+
+  end(): void {
+    if (--this.#count === 0) this.#onIdle?.();
   }
 
   /** Resolves when no work is left, or after `maxMs`. Only one caller may wait at a time. */
@@ -39,13 +42,9 @@ export class PendingWork {
   }
 
   // `finally` would do, but takes three promises in place of one.
-  readonly #resolved = <T>(value: T): T => (this.#done(), value);
+  readonly #resolved = <T>(value: T): T => (this.end(), value);
   readonly #rejected = (error: unknown): never => {
-    this.#done();
+    this.end();
     throw error;
-  };
-
-  readonly #done = (): void => {
-    if (--this.#count === 0) this.#onIdle?.();
   };
 }

@@ -1,7 +1,7 @@
 /** Helpers for waits that can end early: by a signal, a deadline or the loss of a session. */
 import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
-import { abortDetached, addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { abortDetached, onAbort } from '../../system/index.ts';
 import type { ClientEnvironment } from './environment.ts';
 
 /**
@@ -12,6 +12,8 @@ export function sharedController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);
   controller.abort = (reason) => abortDetached(controller, reason);
+  // Keeps the native listener, which each burst of calls would otherwise add and remove.
+  onAbort(controller.signal, () => undefined);
   return controller;
 }
 
@@ -23,25 +25,31 @@ export interface StopSignal {
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
+const NONE: readonly never[] = [];
+
+/** Returns the items other than `item`. Allocates nothing for the usual list of one. */
+export function without<T>(items: readonly T[], item: T): readonly T[] {
+  return items.length === 1 && items[0] === item ? NONE : items.filter((one) => one !== item);
+}
+
 /**
  * A cheaper replacement for `AbortController`, used because each lock request creates a signal that
  * is rarely aborted.
  */
 class EndSignal implements StopSignal {
   reason: HoldfastError | undefined = undefined;
-  #listeners: Set<() => void> | undefined = undefined;
+  #listeners: readonly (() => void)[] = NONE;
 
   get aborted(): boolean {
     return this.reason !== undefined;
   }
 
   addEventListener(_type: 'abort', listener: () => void): void {
-    this.#listeners ??= new Set();
-    this.#listeners.add(listener);
+    this.#listeners = this.#listeners.length === 0 ? [listener] : [...this.#listeners, listener];
   }
 
   removeEventListener(_type: 'abort', listener: () => void): void {
-    this.#listeners?.delete(listener);
+    this.#listeners = without(this.#listeners, listener);
   }
 
   /** Aborts with a reason. Later calls have no effect. */
@@ -49,8 +57,8 @@ class EndSignal implements StopSignal {
     if (this.aborted) return;
     this.reason = reason;
     const listeners = this.#listeners;
-    this.#listeners = undefined;
-    for (const listener of listeners ?? []) listener();
+    this.#listeners = NONE;
+    for (const listener of listeners) listener();
   }
 }
 
@@ -89,8 +97,7 @@ export class WaitEnd {
     if (signal === undefined) return this;
     const listener = (): void => this.end(error());
     if (signal.aborted) listener();
-    addAbortListener(signal, listener);
-    this.#releases.push(() => removeAbortListener(signal, listener));
+    this.#releases.push(onAbort(signal, listener));
     return this;
   }
 
@@ -140,11 +147,11 @@ export function pause(
     }
     const finish = (): void => {
       cancel();
-      removeAbortListener(signal, finish);
+      ignoreAbort();
       resolve();
     };
     const cancel = environment.setTimer(delayMs, finish);
-    addAbortListener(signal, finish);
+    const ignoreAbort = onAbort(signal, finish);
   });
 }
 

@@ -1,5 +1,5 @@
 import { HoldfastError, unreachable } from '../../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import { type Request, type Response, WATCH_WINDOW_BYTES } from '../../protocol/index.ts';
 import { decodeEvents } from '../../registry/schema/index.ts';
 import { type StopSignal, WaitEnd } from '../time/waiting.ts';
@@ -75,6 +75,7 @@ const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   readonly started: Promise<{ readonly revision: number }>;
   readonly #options: WatchStreamOptions<Item>;
+  readonly #ignoreAbort: (() => void) | undefined;
   readonly #attachment: WatchAttachment;
   #resolveStarted: (start: { readonly revision: number }) => void = () => {};
   #rejectStarted: (error: HoldfastError) => void = () => {};
@@ -102,7 +103,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     // Avoids an unhandled rejection if `started` is ignored. The iteration throws the error too.
     this.started.catch(() => undefined);
     this.#attachment = options.calls.link.watch(this);
-    addAbortListener(options.signal, this.#abort);
+    this.#ignoreAbort = onAbort(options.signal, () => this.#abort());
     if (options.signal?.aborted === true) this.#abort();
   }
 
@@ -273,10 +274,10 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
    * Ends the watch when its signal aborts. Drops the buffered items, unless the abort reason is
    * `KEEP_RECEIVED`.
    */
-  readonly #abort = (): void => {
+  #abort(): void {
     if (this.#options.signal?.reason !== KEEP_RECEIVED) this.#batches.length = 0;
     this.#finish(undefined);
-  };
+  }
 
   /**
    * Ends the watch. Buffered items can still be consumed, except after `close` and an abort, which
@@ -286,7 +287,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     if (this.#end !== undefined) return;
     this.#end = { error };
     this.#cancelStartTimer?.();
-    removeAbortListener(this.#options.signal, this.#abort);
+    this.#ignoreAbort?.();
     this.#attachment?.close();
     this.#rejectStarted(error ?? closedError());
     for (const waiter of this.#progressWaiters) waiter.reject(error ?? closedError());

@@ -16,7 +16,7 @@ import { NodeLogger, pollForLeader, systemEnvironment } from '../../node/index.t
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { IdleStore, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { onAbort } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';
 import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
@@ -44,7 +44,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const tls = replicaTls(given, log);
   const idle = new IdleStore(given.store, environment);
   let node: ReplicaNode | undefined;
-  const abort = (): void => void node?.stop();
+  let ignoreAbort: (() => void) | undefined;
   try {
     checkNotAborted(signal);
     const stored = await readStoredMember(idle, environment);
@@ -64,7 +64,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
       throw error;
     });
     checkNotAborted(signal);
-    addAbortListener(signal, abort);
+    ignoreAbort = onAbort(signal, () => void node?.stop());
     await node.becomeReady();
     checkNotAborted(signal);
     return node;
@@ -73,7 +73,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
     await idle.release();
     throw startError(error, signal);
   } finally {
-    removeAbortListener(signal, abort);
+    ignoreAbort?.();
   }
 }
 

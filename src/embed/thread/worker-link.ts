@@ -2,12 +2,7 @@
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { startError } from '../../server/lifecycle/start-error.ts';
-import {
-  addAbortListener,
-  MAX_TIMER_MS,
-  removeAbortListener,
-  type TimerSource,
-} from '../../system/index.ts';
+import { onAbort, MAX_TIMER_MS, type TimerSource } from '../../system/index.ts';
 import type { Leaderships } from '../leaderships.ts';
 import type { NodeCalls, NodeReads } from './contract.ts';
 import type { ProgramCalls, StartedNode } from './contract.ts';
@@ -78,7 +73,7 @@ export class WorkerLink {
       if (!this.#isServing)
         this.#log.write('warn', `the worker thread has not started a node yet. ${SERVE}`);
     });
-    addAbortListener(signal, abort);
+    const ignoreAbort = onAbort(signal, abort);
     try {
       if (signal?.aborted === true) abort();
       const started = await this.calls.call('start');
@@ -92,7 +87,7 @@ export class WorkerLink {
       cancel();
       cancelTermination?.();
       this.#endHandshake();
-      removeAbortListener(signal, abort);
+      ignoreAbort();
     }
   }
 

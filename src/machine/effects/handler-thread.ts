@@ -8,8 +8,7 @@ import { sharedController } from '../../client/time/waiting.ts';
 import type { EffectLimits, Finish, LocalMachine, NodeThread } from '../../embed/index.ts';
 import { PortCalls, receivedError, sentError } from '../../embed/thread/port-calls.ts';
 import type { SentError } from '../../embed/thread/port-calls.ts';
-import { addAbortListener, callGuarded, checkOnRead } from '../../system/index.ts';
-import { removeAbortListener } from '../../system/index.ts';
+import { onAbort, callGuarded, checkOnRead } from '../../system/index.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
 import type { HandlingParts } from './handling.ts';
 import type { EffectCall } from './options.ts';
@@ -50,8 +49,8 @@ export function remoteHandling<E>(port: MessagePort, limits: EffectLimits): Hand
     handler: async (_effect, { signal, ...call }) => {
       const number = ++lastNumber;
       const abort = (): void => program.notify('abort', number, sentError(signal.reason));
-      addAbortListener(signal, abort);
-      await program.call('handle', number, call).finally(() => removeAbortListener(signal, abort));
+      const ignoreAbort = onAbort(signal, abort);
+      await program.call('handle', number, call).finally(ignoreAbort);
     },
     // `onError` is a no-op here: the program's thread has the original error, and reports it.
     options: { signal: stopped.signal, onError: () => undefined },
@@ -78,7 +77,7 @@ export async function handleForThread<E>(
   const { signal } = handling.options;
   const stop = (): void => runner.notify('stop');
   if (signal?.aborted === true) stop();
-  addAbortListener(signal, stop);
+  const ignoreAbort = onAbort(signal, stop);
   const forget = beforeStop((forMs) => runner.call('finish', forMs).catch(() => undefined));
   const ignoreExpiry = thread.onLeaseExpiry(() => void handlers.end());
   const { concurrency, timeoutMs, attempts } = handling.settings;
@@ -89,7 +88,7 @@ export async function handleForThread<E>(
   } finally {
     forget();
     ignoreExpiry();
-    removeAbortListener(signal, stop);
+    ignoreAbort();
     runner.close();
     await handlers.end();
   }

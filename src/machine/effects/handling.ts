@@ -2,12 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
 import { sharedController } from '../../client/time/waiting.ts';
 import type { Finish, NodeLeadership } from '../../embed/index.ts';
-import {
-  addAbortListener,
-  removeAbortListener,
-  systemTimers,
-  type TimerSource,
-} from '../../system/index.ts';
+import { onAbort, systemTimers, type TimerSource } from '../../system/index.ts';
 import { CallCounter, type CountingCluster } from './call-counter.ts';
 import { MAX_BATCH, type EffectFailure, type EffectSource } from './effect.ts';
 import type { EffectHandler, EffectOptions, EffectSettings } from './options.ts';
@@ -76,7 +71,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const stop = sharedController();
   const abort = (): void => stop.abort();
   if (options.signal?.aborted === true) abort();
-  addAbortListener(options.signal, abort);
+  const ignoreAbort = onAbort(options.signal, abort);
 
   const lead = ({ signal: lost }: NodeLeadership): void => {
     const dropped = new AbortController();
@@ -114,7 +109,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     lead(leadership);
   }
   abort();
-  removeAbortListener(options.signal, abort);
+  ignoreAbort();
   await Promise.all(Array.from(runners, (runner) => runner.ended()));
   await close();
   forget?.();

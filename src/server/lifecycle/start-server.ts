@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { HoldfastError } from '../../base/index.ts';
-import { addAbortListener, dateNow, removeAbortListener } from '../../system/index.ts';
+import { onAbort, dateNow } from '../../system/index.ts';
 import {
   NodeLogger,
   systemEnvironment,
@@ -80,7 +80,7 @@ export async function startServer(
   // being ready.
   const startLog = hooks.replica ? undefined : new StartLog(resolved.id, log, options);
   const abort = (): void => void server.stop();
-  addAbortListener(options.signal, abort);
+  const ignoreAbort = onAbort(options.signal, abort);
   try {
     await server.start();
   } catch (error) {
@@ -88,7 +88,7 @@ export async function startServer(
     throw startError(error, options.signal);
   } finally {
     startLog?.end();
-    removeAbortListener(options.signal, abort);
+    ignoreAbort();
   }
   return server;
 }

@@ -1,0 +1,31 @@
+import type { ByteString } from '../../registry/schema/index.ts';
+
+const MIN_DELETIONS = 256;
+
+/**
+ * A map by lock name, for entries that come and go quickly. It replaces its `Map` from time to
+ * time, since an old one keeps all deleted entries alive: see `IdTable`.
+ */
+export class NameTable<T> {
+  #values = new Map<ByteString, T>();
+  #deletions = 0;
+
+  get(name: ByteString): T | undefined {
+    return this.#values.get(name);
+  }
+
+  set(name: ByteString, value: T): void {
+    this.#values.set(name, value);
+  }
+
+  delete(name: ByteString): void {
+    this.#values.delete(name);
+    if (++this.#deletions < MIN_DELETIONS + 8 * this.#values.size) return;
+    this.#values = new Map(this.#values);
+    this.#deletions = 0;
+  }
+
+  [Symbol.iterator](): Iterator<[ByteString, T]> {
+    return this.#values.entries();
+  }
+}
