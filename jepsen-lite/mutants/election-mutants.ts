@@ -117,7 +117,7 @@ export const electionMutants: readonly Mutant[] = [
     id: '31',
     breaks: 'a pre-vote counts as a vote',
     file: DISPATCH,
-    text: "preVoteResponse: ignored('the pre-vote came too late: the election has begun'),",
+    text: "preVoteResponse: ignored('the pre-vote is over, and the election has begun'),",
     replacement: 'preVoteResponse: handleVoteResponse,',
     explored: { isEmpty: true, timeouts: 1 },
   },

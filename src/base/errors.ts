@@ -1,5 +1,6 @@
 import type { ErrorFields } from './error-fields.ts';
 import { oneLine } from './printable.ts';
+import { REPORT_BUG } from './unreachable.ts';
 
 /**
  * What is known about a write when its call fails.
@@ -122,4 +123,9 @@ export class HoldfastError extends Error {
     if (issues !== undefined) this.issues = issues;
     if (fields !== undefined && Object.keys(fields).length > 0) this.fields = fields;
   }
+}
+
+/** Returns the `internal` error for something that only a bug can cause. */
+export function bugError(what: string, options?: HoldfastErrorOptions): HoldfastError {
+  return new HoldfastError('internal', `${what}; ${REPORT_BUG}`, options);
 }

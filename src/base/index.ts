@@ -32,6 +32,7 @@ export { isBytes, plainBytes } from './is-bytes.ts';
 export { isPromise } from './is-promise.ts';
 export { endOfJsonString } from './json-string.ts';
 export { fieldsOf } from './legacy-error-fields.ts';
+export { shownRejection } from './rejection-texts.ts';
 export * from './cluster-levels.ts';
 export * from './log-level.ts';
 export * from './malformed-bytes.ts';

@@ -1,6 +1,9 @@
+/** The remedy in each message that only a bug can cause. */
+export const REPORT_BUG = 'this is a bug in Holdfast: please report it';
+
 /** Ends a `switch` over a union type: it does not compile when a case is missing. */
 export function unreachable(value: never): never {
-  throw new Error(`unreachable case: ${JSON.stringify(value)}`);
+  throw new Error(`unreachable case: ${JSON.stringify(value)}; ${REPORT_BUG}`);
 }
 
 /**

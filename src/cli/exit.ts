@@ -80,7 +80,7 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   locked:
     'wait with `holdfast lock NAME --wait 10s`; ' +
     'to change the key as the holder, add --session to `put`, `delete` or `txn`',
-  'lock-conflict': 'see `holdfast locks` for how the name is in use',
+  'lock-conflict': '`holdfast locks` shows in which mode it is held',
   'no-such-table': 'open it with `holdfast table open`',
   'no-such-map': 'see `holdfast map list`, or create it with `holdfast map create`',
   'not-held': '`holdfast locks NAME` shows the session and token of the holder',

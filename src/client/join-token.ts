@@ -30,7 +30,7 @@ export async function joinToken(id: string, options: ConnectOptions): Promise<st
   const { cert = '', key = '' } = readTls(options.tls);
   const by = memberIn(cert, members);
   if (by === undefined) {
-    const rule = "a join token is made with a member's certificate, and yours names no member";
+    const rule = "a join token needs a member's certificate, but yours names no member";
     throw new HoldfastError('wrong-certificate', `${rule}: use a node's certificate and key`);
   }
   const ids = members.map((member) => member.id);

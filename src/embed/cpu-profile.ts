@@ -17,7 +17,10 @@ const MAX_RUNNING = 8;
  */
 export async function cpuProfile(durationMs: number): Promise<string> {
   if (running >= MAX_RUNNING) {
-    throw new HoldfastError('overloaded', 'this process is being profiled already');
+    throw new HoldfastError(
+      'overloaded',
+      'this process is being profiled already: try again later',
+    );
   }
   running += 1;
   try {

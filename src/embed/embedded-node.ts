@@ -261,7 +261,10 @@ export function renewCertificates(
 ): void {
   checkKnownOptions('renewCertificates', next, TEXT_NAMES);
   if (present === undefined) {
-    throw new HoldfastError('invalid-argument', 'this node was started without TLS');
+    throw new HoldfastError(
+      'invalid-argument',
+      'this node was started without TLS: restart it with the option `tls`',
+    );
   }
   present.renew(next, owner);
 }

@@ -154,7 +154,9 @@ async function restore(
   // Raise the log index too: session ids are log indexes, and like revisions must not be reused.
   const index = source.index + Math.max(bumpRevision, DEFAULT_BUMP);
   if (!Number.isSafeInteger(index)) {
-    throw invalid(`bumpRevision: the log index ${source.index} raised by it is above 2^53 - 1`);
+    throw invalid(
+      `bumpRevision is too large: added to log index ${source.index}, it exceeds 2^53 - 1`,
+    );
   }
   const state = raised(image, source.index, bumpRevision);
   const highest = Math.max(index, state.summary.revision);

@@ -154,7 +154,10 @@ class FakeHost implements JobsHost {
       return { payload: this.#rules.query(body, () => undefined), revision: 0 };
     },
     operation: () => {
-      throw new HoldfastError('invalid-argument', 'testJobs has no transactions: start a node');
+      throw new HoldfastError(
+        'invalid-argument',
+        'testJobs does not support transactions: use Holdfast.start',
+      );
     },
   };
 

@@ -206,7 +206,7 @@ function readRecord(bytes: Uint8Array, view: DataView, at: number): Entry {
   const index = view.getFloat64(at + 10, true);
   const term = view.getFloat64(at + 18, true);
   if (!Number.isSafeInteger(index) || index < 1 || !Number.isSafeInteger(term) || term < 0) {
-    throw new MalformedBytesError(`entry record of index ${index} and term ${term}`);
+    throw new MalformedBytesError(`entry record with an invalid index ${index} or term ${term}`);
   }
   const time = view.getFloat64(at + 26, true);
   const entry = makeEntry(index as LogIndex, term as Term, time, type, data);

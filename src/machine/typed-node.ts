@@ -110,7 +110,10 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     if (machine instanceof DefinedMachine && machine.hosted.options === this.#definition) {
       return machine.hosted as DefinedHostedMachine<S, I, C, R, Q, A, E, V>;
     }
-    throw new HoldfastError('invalid-argument', 'the node runs a different state machine');
+    throw new HoldfastError(
+      'invalid-argument',
+      'the node runs a different state machine: start it with this definition',
+    );
   }
 
   async #ask<T>(kind: number, request: unknown, options?: QueryOptions): Promise<T> {

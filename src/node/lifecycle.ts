@@ -12,6 +12,7 @@ import {
   InvariantError,
   needsNewerRelease,
   NewerFormatError,
+  REPORT_BUG,
   throwIfNewer,
   messageOf,
 } from '../base/index.ts';
@@ -217,7 +218,10 @@ export class Lifecycle {
     const { transport, store, environment } = this.#options;
     if (this.#outdatedBy !== undefined) {
       await markOutdated(store, this.#outdatedBy).catch((error: unknown) => {
-        environment.log('error', `the store cannot be marked as out of date: ${messageOf(error)}`);
+        environment.log(
+          'error',
+          `cannot mark the store as out of date, so delete it: ${messageOf(error)}`,
+        );
       });
     }
     for (const part of [transport, store]) {
@@ -242,7 +246,8 @@ export class Lifecycle {
 function fatalError(error: unknown): HoldfastError {
   if (error instanceof HoldfastError) return error;
   if (error instanceof NewerFormatError) return needsNewerRelease(error);
-  const kind = error instanceof InvariantError ? 'a broken invariant' : 'an unexpected error';
+  const isBug = error instanceof InvariantError;
+  const kind = isBug ? `a broken invariant (${REPORT_BUG})` : 'an unexpected error';
   return new HoldfastError('internal', `${kind}: ${messageOf(error)}`, {
     outcome: 'unknown',
     cause: error,

@@ -239,7 +239,7 @@ export class MainLoop {
     } else if (message.type === 'relief') {
       repair.relief(message);
     } else if (!peers.counts(message, peer)) {
-      this.#ignored(message, 'comes from another store than the one on record');
+      this.#ignored(message, "the sender's store id differs from that in the membership");
     } else {
       if (message.type === 'appendRequest') raft.setObserved(this.#isObserved());
       const reason = raft.step(message);

@@ -16,6 +16,6 @@ export const ETCD_VERSION_FORM: RegExp = /^3\.(?:0|[1-9]\d{0,2})\.(?:0|[1-9]\d{0
  */
 export function reportedEtcdVersion(option: unknown = ETCD_VERSION): string {
   if (typeof option === 'string' && ETCD_VERSION_FORM.test(option)) return option;
-  const rule = `etcdVersion: a version of etcd 3 with three numbers is needed, as ${ETCD_VERSION}`;
+  const rule = `etcdVersion: give a full version of etcd 3, such as ${ETCD_VERSION}`;
   throw new HoldfastError('invalid-argument', rule);
 }

@@ -43,7 +43,7 @@ function ignored(reason: string): Ignored {
   return { ignored: reason };
 }
 
-const notAsked = ignored('the response came too late: this node has another role now');
+const notAsked = ignored('this node has changed its role since the request');
 
 /** Follows the sender, which is the leader of this term. This ends any campaign of this node. */
 function leaderIsKnown(core: Core, message: Message): void {
@@ -89,15 +89,15 @@ const follower: Reactions<'follower'> = {
 const preCandidate: Reactions<'preCandidate'> = {
   ...yielding,
   preVoteResponse: handlePreVoteResponse,
-  voteResponse: ignored('a vote of a candidacy given up in this term'),
-  readIndexResponse: ignored('the read was rejected when its leader was lost'),
+  voteResponse: ignored('this node is no longer a candidate'),
+  readIndexResponse: ignored('the read has failed already, when the leader was lost'),
 };
 
 const candidate: Reactions<'candidate'> = {
   ...yielding,
-  preVoteResponse: ignored('the pre-vote came too late: the election has begun'),
+  preVoteResponse: ignored('the pre-vote is over, and the election has begun'),
   voteResponse: handleVoteResponse,
-  readIndexResponse: ignored('the read was rejected when its leader was lost'),
+  readIndexResponse: ignored('the read has failed already, when the leader was lost'),
 };
 
 const leader: Reactions<'leader'> = {
@@ -112,9 +112,9 @@ const leader: Reactions<'leader'> = {
   heartbeatResponse: handleHeartbeatResponse,
   snapshotChunkRequest: (core, _, m) => leaderIsKnown(core, m),
   snapshotChunkResponse: handleSnapshotChunkResponse,
-  timeoutNowRequest: ignored('it leads already'),
+  timeoutNowRequest: ignored('this node is the leader already'),
   readIndexRequest: acceptForwardedRead,
-  readIndexResponse: ignored('a read sent to the leader before this one'),
+  readIndexResponse: ignored('the read was sent to an earlier leader'),
 };
 
 const reactions: { readonly [R in Role]: Reactions<R> } = {
@@ -124,7 +124,7 @@ const reactions: { readonly [R in Role]: Reactions<R> } = {
   leader,
 };
 
-const ofOldTerm = ignored('belongs to a term that is over');
+const ofOldTerm = ignored('its term is stale');
 
 /**
  * Handlers for messages with a stale term. Requests other than `timeoutNowRequest` get a response,
@@ -186,13 +186,13 @@ function isDisruptive(core: Core, message: Message): boolean {
 
 /** Handles one message. Returns the reason if the message is ignored. */
 export function receive(core: Core, message: Message): string | undefined {
-  if (message.to !== core.id || message.from === core.id) return 'is not for this node';
+  if (message.to !== core.id || message.from === core.id) return 'it is addressed to another node';
   const sender = senders[message.type];
   if (sender === 'askedMember' && !isMember(core.membership, message.from)) {
-    return 'comes from a node that is no member';
+    return 'the sender is not a member';
   }
   if (message.term > core.term && carriesSenderTerm(message)) {
-    if (isDisruptive(core, message)) return 'asks for a vote while a leader is at work';
+    if (isDisruptive(core, message)) return 'this node still hears from a leader';
     becomeFollower(core, message.term, sender === 'leader' ? message.from : undefined);
   }
   if (message.term < core.term) {

@@ -90,14 +90,14 @@ export class Affiliation {
     const { listing, neighbors } = search;
     const newer = neighbors.responses().find((one) => this.#relation(one).endsWith('successor'));
     if (newer !== undefined) {
-      return `${newer.address} belongs to a restore of its cluster, which may have replaced it`;
+      return `${newer.address} belongs to a restored cluster, which may have replaced its own`;
     }
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
-    if (copy !== undefined) return `${copy.address} runs on a copy of its store, and has to stop`;
+    if (copy !== undefined) return `${copy.address} runs on a copy of its store: stop that replica`;
     const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
-    if (!isOver) return 'it is checking with the discovered replicas before it resumes';
+    if (!isOver) return 'it is asking the other replicas whether its data is still current';
     this.resume();
     return '';
   }
@@ -123,7 +123,10 @@ export class Affiliation {
       notices.foundOtherCluster(own, clusterId, address);
     } else if (relation === 'successor') this.#yieldTo(response);
     else if (relation === 'inferior-copy') {
-      notices.repeat('error', `${address} runs on a copy of this replica's store, and has to stop`);
+      notices.repeat(
+        'error',
+        `${address} runs on a copy of this replica's store: stop that replica`,
+      );
     } else if (relation === 'superior-copy') {
       superseded('data-in-use', `${address} runs on a copy of this store, and has taken over`);
     }

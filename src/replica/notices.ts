@@ -43,7 +43,7 @@ export class Notices {
 
   handsOver(passedMs: number, forMs: number): void {
     if (passedMs < HAND_OVER_WARN_MS) return;
-    const line = `stopping: waiting up to ${seconds(forMs)} (handOver) for a successor`;
+    const line = `stopping: waiting up to ${seconds(forMs)} (handOver) for a replacement`;
     this.#log('handsOver', Infinity, 'warn', line);
   }
 

@@ -18,6 +18,8 @@ export function clientDefects(given: TlsInput): string[] {
     given.ca && (damageIn('ca', given.ca) ?? ignoredIn('ca', given.ca)),
     ...expired,
     own && !permitsRole(own, 'client') && 'tls.cert lacks the extended key usage clientAuth',
-    issuer && `tls.cert leads to (${issuer}), which is not in tls.ca: append any intermediate CA`,
+    issuer &&
+      `the chain of tls.cert ends at the issuer (${issuer}), which is not in tls.ca: append any ` +
+        'intermediate CA',
   ].filter((line): line is string => typeof line === 'string' && line !== '');
 }

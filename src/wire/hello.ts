@@ -107,7 +107,7 @@ export function decodeHelloReply(head: Uint8Array): HelloReply {
 
 function describeOtherProtocol(opening: Uint8Array): string {
   const text = String.fromCharCode(...opening);
-  if (text.startsWith('PRI')) return ' (HTTP/2: a client of etcd? The option `etcd` is off)';
+  if (text.startsWith('PRI')) return ' (HTTP/2: an etcd client? The option `etcd` is off)';
   if (/^(GET|POST|PUT|HEAD|OPTI|DELE)/.test(text)) return ' (an HTTP request?)';
   if (text.startsWith('HTTP')) return ' (an HTTP server?)';
   if (opening[0] === 0x16 && (opening[1] ?? 3) === 3)

@@ -73,7 +73,7 @@ test('[PAGE-16] a user logs in by keyboard, and sees his own keys', async () => 
   await page.getByRole('tab', { name: 'Locks' }).click();
   await shows(page, '#list-message', 'No lock is held.');
   await page.getByRole('tab', { name: 'Sessions' }).click();
-  await shows(page, '#list-message', /lacks the right "sessions"/);
+  await shows(page, '#list-message', /lacks the permission "sessions"/);
   await node.registry.access.revoke('jobs', { to: 'read', prefix: 'jobs/' });
   await shows(page, '#details', /may not read|lacks|ROLE read/);
   await node.registry.access.grant('jobs', { to: 'read', prefix: 'jobs/' });

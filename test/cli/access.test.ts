@@ -47,7 +47,7 @@ test('[CLI-520] role list and user list show who may do what where', async () =>
   assert.match(roles, /^billing +read, write +keys that begin with billing\/ +ada$/m);
   assert.match(roles, /^ +read +map prices$/m);
   const users = await ok('user', 'list');
-  assert.match(users, /^ada +password \(\d+\) +billing +read, write +keys that begin with/m);
+  assert.match(users, /^ada +password \(id \d+\) +billing +read, write +keys that begin with/m);
   const found: readonly { name: string; roles: string[] }[] = JSON.parse(
     await ok('user', 'list', '-w', 'json'),
   );
@@ -88,7 +88,13 @@ test('[CLI-522] a rejection says which right is missing, and how to grant it', a
   const grant = /user "ada" may not write key "jobs\/1": .*role grant ROLE write jobs\/`/;
   await rejected(1, grant, 'put', 'jobs/1', 'x', ...ADA);
   await rejected(1, /may not read all keys that begin with "jobs\/"/, 'list', 'jobs/', ...ADA);
-  await rejected(1, /lacks the right "admin": .*role grant ROLE admin`/, 'user', 'list', ...ADA);
+  await rejected(
+    1,
+    /lacks the permission "admin": .*role grant ROLE admin`/,
+    'user',
+    'list',
+    ...ADA,
+  );
 });
 
 test('[CLI-526] sessions, locks and changes show users to those who may see them', async () => {

@@ -90,7 +90,10 @@ test('[CLI-500] rejections that no setting can lift say so, with the value', asy
   for (let depth = 0; depth < 32; depth++) inner = op.txn(branches().then(inner));
   const deep = await failure(() => registry.txn().then(inner).commit());
   assert.equal(deep.code, 'too-large');
-  assert.match(deep.message, /more than 32 deep: 32 is the most.*maxTxnDepth.*separately/);
+  assert.match(
+    deep.message,
+    /more than 32 deep: maxTxnDepth cannot be raised above 32.*separately/,
+  );
   const watch = registry.watch({ prefix: long(70_000) });
   const { message } = await failure(() => watch[Symbol.asyncIterator]().next());
   assert.match(message, /at most 65536 bytes/);

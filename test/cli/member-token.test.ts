@@ -47,7 +47,9 @@ async function ok(...args: readonly string[]): Promise<string> {
 test('[CLI-151] a node whose certificate does not name it joins with a token only', async () => {
   await ok('member', 'add', `d=${at[1]}`, ...tls('web'));
   const rejected = serve('d', at[1]!, '--join', ...tls('web'));
-  await nodes[0]!.printed(/does not name 'd'; see `holdfast member token`/);
+  await nodes[0]!.printed(
+    /does not name 'd', and the peer has no join token: .*`holdfast member token`/,
+  );
   rejected.kill('SIGKILL');
   await rejected.result;
   const token = await ok('member', 'token', '--id', 'd', ...tls('a'));

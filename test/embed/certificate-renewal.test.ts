@@ -108,7 +108,7 @@ test('[CONF-13] a certificate that others would reject is not taken, and the old
     [/tls.key belongs to another certificate/, { ...second, key: first.key }],
     [/tls.cert is not a PEM text/, { ...second, cert: 'x' }],
     [/cannot be used: tls.key is not a PEM text/, { ...second, key: 'x' }],
-    [/tls.cert leads to .*, which is not in tls.ca/, outsider],
+    [/tls.cert ends at the issuer .*, which is not in tls.ca/, outsider],
     [/tls.cert does not name a, as the present one does/, pair('other-id')],
     [/tls.cert does not name 127\.0\.0\.1/, pair('other-host')],
     [/tls.cert expired on /, pair('ended')],
@@ -118,10 +118,7 @@ test('[CONF-13] a certificate that others would reject is not taken, and the old
     assert.throws(() => tls.renew(texts, owner), rule);
     assert.deepEqual([tls.cert, tls.key, tls.ca], before);
   }
-  assert.throws(
-    () => new RenewableTls(first).renew({ ...second, ca }, owner),
-    /without an authority/,
-  );
+  assert.throws(() => new RenewableTls(first).renew({ ...second, ca }, owner), /without tls.ca/);
 });
 
 test('[CONF-14] a certificate that is about to end is logged once a day', () => {

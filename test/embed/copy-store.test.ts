@@ -33,8 +33,8 @@ test('[LOG-509] a store that does not exist is not copied, and none is left behi
     await assert.rejects(copyLogStore(from, new FileLogStore({ path: to })), {
       code: 'data-directory',
       message:
-        `there is no ${from.kind} store to copy from; check its path, ` +
-        'unless it was destroyed after its copy',
+        `there is no ${from.kind} store to copy from; check its path. ` +
+        'An earlier copy may have deleted it',
     });
   }
   assert.equal(existsSync(to), false);

@@ -161,7 +161,7 @@ test('[SM-153] a node with an empty store admits no client before it is filled',
   await (await connect({ endpoints: [listen] })).close();
   await assert.rejects(diagnoseNode({ endpoints: [listen] }, { type: 'configuration' }), {
     code: 'no-leader',
-    message: /until it has learned the permissions from a leader/,
+    message: /until it has received users and roles from a leader/,
   });
   controller.abort();
   await assert.rejects(starting, { code: 'aborted' });

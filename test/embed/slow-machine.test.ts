@@ -83,7 +83,7 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
   assert.deepEqual(log, []);
   tookMs = defaultSettings.electionTimeoutMs;
   assert.equal(applier.run(), true);
-  assert.match(log.join(), /took 400 ms to apply a command, and the node did nothing else/);
+  assert.match(log.join(), /took 400 ms to apply a command, which blocked the node/);
   tookMs = 1;
   assert.equal(applier.run(), false);
   assert.equal(applied.length, 9);
@@ -192,5 +192,5 @@ test('[OWN-8] a query that has to wait for another turn is served in it', async 
   next();
   await Promise.all([1, 2, 3].map(() => node.query(bytes('')).then(() => turns.add(turn))));
   assert.equal(turns.size, 3);
-  assert.match(log.join(), /took \d+ ms to run a query, and the node did nothing else/);
+  assert.match(log.join(), /took \d+ ms to run a query, which blocked the node/);
 });

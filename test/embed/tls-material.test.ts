@@ -250,8 +250,12 @@ const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[
   [texts(await issue({ curve: 'secp256k1' })), /not finish a handshake.*secp256k1/, false],
   [texts(expired), /tls.cert expired on /, false],
   [texts(orphan), /tls.cert depends on the CA \(CN=old\), which expired/, false],
-  [{ cert: leafOf(own) }, /tls.cert leads to \(CN=team\), which is not in tls.ca/, false],
-  [{ ca: otherRoot.cert }, /tls.cert leads to \(CN=root\), which is not in tls.ca/, false],
+  [{ cert: leafOf(own) }, /tls.cert ends at the issuer \(CN=team\), which is not in tls.ca/, false],
+  [
+    { ca: otherRoot.cert },
+    /tls.cert ends at the issuer \(CN=root\), which is not in tls.ca/,
+    false,
+  ],
   [{ ca: root.cert + team.cert.slice(0, 200) }, /tls.ca is truncated .* certificate 2/, false],
 ];
 

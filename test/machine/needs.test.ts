@@ -25,7 +25,7 @@ const counterOf = (version: number) =>
   });
 const [older, newer] = [counterOf(1), counterOf(2)];
 const OPTIONS = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS };
-const TOO_EARLY = { code: 'wrong-version', message: /needs version 2.*, and 1 is in force/ };
+const TOO_EARLY = { code: 'wrong-version', message: /needs version 2.*, but version 1 is active/ };
 
 test('[SM-115] a command is rejected until the version that it needs is active', async () => {
   const store = new MemoryLogStore();

@@ -93,7 +93,7 @@ test('[WHO-8] votes, rejected entries and ignored messages are logged at debug',
   assert.match(text, /debug: asks \w for its vote in term \d/);
   assert.match(text, /debug: votes for \w in term \d/);
   assert.match(text, /debug: leader in term \d/);
-  assert.match(text, /debug: ignored \w+ of \w in term \d+: \w/);
+  assert.match(text, /debug: ignored \w+ from \w in term \d+: \w/);
   assert.match(text, /info: voters: a, b, c/);
   await cluster.stopAll();
 });

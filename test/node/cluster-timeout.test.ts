@@ -30,7 +30,7 @@ test('[NODE-530] nodes follow the timeout of the cluster, and say how to change 
   const reported = lines.filter((line) => line.includes('electionTimeoutMs'));
   assert.deepEqual(reported, [
     'warn electionTimeoutMs is 2000 in this cluster, not 100 as in the settings of this node: ' +
-      'restart the other nodes with 100, too, to change it',
+      'to change it, restart all nodes with 100',
   ]);
   assert.equal(cluster.status('a').role, 'leader');
   cluster.isolate('a');

@@ -135,7 +135,7 @@ test('[METRIC-4] messages without effect are counted by reason', async () => {
   const { samples } = metricOf(leader.node, 'messages_ignored_total');
   const reasons = samples.map(({ labels }) => labels!.reason);
   assert.deepEqual(reasons, [
-    'the pre-vote came too late: the election has begun',
+    'the pre-vote is over, and the election has begun',
     'the election is over',
   ]);
   assert.ok(valueOf(leader.node, 'messages_received_total', 'voteResponse')! > 0);

@@ -159,7 +159,10 @@ test('[REG-71] one result visits at most its limit of keys, and returns where to
   const part = responseOf(rig.ask(countedSince), 'count');
   assert.deepEqual([part.count, part.next], [MAX_QUERY_SCANNED, last]);
   assert.deepEqual(responseOf(rig.ask(counted), 'count').count, MAX_QUERY_SCANNED + 1);
-  assert.match(rejected(rig.ask(sortedByAge), 'too-large'), /sorted may visit 100000 keys at most/);
+  assert.match(
+    rejected(rig.ask(sortedByAge), 'too-large'),
+    /sorted range may visit 100000 keys at most/,
+  );
   responseOf(rig.ask({ ...sortedByAge, start: 'k000001' }), 'range');
 });
 

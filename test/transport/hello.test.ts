@@ -66,7 +66,7 @@ test('[NET-7] a foreign protocol is detected at the first byte that differs', ()
   const http = new TextEncoder().encode('GET / HTTP/1.1\r\n');
   assertBroken(http, 'wrong-magic', /HTTP request/);
   const http2 = new TextEncoder().encode('PRI * HTTP/2.0\r\n');
-  assertBroken(http2, 'wrong-magic', /a client of etcd\? The option `etcd` is off/);
+  assertBroken(http2, 'wrong-magic', /an etcd client\? The option `etcd` is off/);
   assertBroken(http.subarray(0, 1), 'wrong-magic', /not Holdfast/);
   assertBroken(Uint8Array.of(0x16, 3, 1, 2, 0), 'wrong-magic', /TLS/);
   assertBroken(new TextEncoder().encode('HLDX'), 'wrong-magic', /not Holdfast/);

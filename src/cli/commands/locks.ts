@@ -30,7 +30,7 @@ function acquireOptions({ shared, permits, limit, delay, metadata }: LockFlags):
     throw usageError('--permits needs --limit: the total number of permits');
   }
   if (shared === true && limit !== undefined) {
-    throw usageError('--shared and --limit exclude each other: readers have no permits');
+    throw usageError('--shared and --limit exclude each other: a shared lock is not a semaphore');
   }
   return {
     ...(shared === true ? { mode: 'shared' } : {}),

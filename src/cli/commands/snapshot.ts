@@ -141,7 +141,7 @@ function reportRows(report: BackupReport): [string, string | number][] {
     ['revision', report.revision],
     ['oldest revision', report.compactRevision],
     ['log index', report.index],
-    ['cluster time', `${report.time} ms`],
+    ['uptime with a leader', `${report.time} ms`],
     ['keys', report.keys],
     ['sessions', report.sessions],
     ['bytes', report.bytes],

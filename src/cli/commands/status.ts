@@ -177,7 +177,7 @@ function statusTable(endpoints: readonly StatusRow[]): string {
   const rows = endpoints.map((one) => {
     const { endpoint, status } = one;
     const note = noteOf(one);
-    const role = status?.role ?? 'unreachable';
+    const role = status?.role.replace('preCandidate', 'pre-candidate') ?? 'unreachable';
     const named = [one.id ?? null, endpoint, role, ...(hasReplicas ? replicaCells(one) : [])];
     const unknown = (count: number): null[] =>
       Array.from({ length: header.length - named.length - count }, () => null);

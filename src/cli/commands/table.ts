@@ -99,7 +99,7 @@ function connectFlag({ connect, peer }: StoreFlags): {
   if (connect === undefined && peer === undefined) return {};
   if (connect === undefined || peer === undefined) {
     throw usageError(
-      '--connect and --peer must be given together: the type of the edge, and its session',
+      '--connect and --peer must be given together: the type of the connection, and its session',
     );
   }
   // The cast is safe: the client library validates the edge type.

@@ -263,8 +263,8 @@ function rowsOf(user: Shown, roles: readonly RoleDetails[]): readonly Row[] {
 
 function loginText({ id, type, certificate, endsInMs }: LoginDetails): string {
   const what = certificate === undefined ? type : `${type} ${certificate}`;
-  if (endsInMs === undefined) return `${what} (${id})`;
-  return `${what} (${id}, until ${dateText(new Date(Date.now() + endsInMs))})`;
+  if (endsInMs === undefined) return `${what} (id ${id})`;
+  return `${what} (id ${id}, until ${dateText(new Date(Date.now() + endsInMs))})`;
 }
 
 export function addUserCommands(program: Command): void {

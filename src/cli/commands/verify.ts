@@ -194,7 +194,7 @@ async function verifyWithProgress(
 function progressLine({ step, ready, members }: VerifyProgress): string {
   switch (step) {
     case 'locking':
-      return 'waiting for the lock of the hash trees';
+      return 'waiting for another verification to end';
     case 'hashing':
       return `${ready} of ${members} replicas are hashed`;
     case 'comparing':

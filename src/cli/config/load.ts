@@ -113,7 +113,7 @@ const EXCLUSIVE = [
   ['discover', 'peers', 'replicas find each other'],
   ['discover', 'join', 'replicas join automatically'],
   ['discover', 'route', 'replicas have no fixed ids'],
-  ['token', 'token-file', 'a node has one join token'],
+  ['token', 'token-file', 'give the join token only once'],
   ['verbose', 'log-level', '--verbose means --log-level debug'],
 ] as const;
 

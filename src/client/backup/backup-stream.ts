@@ -1,5 +1,5 @@
 /** Receives a backup from a node, as the bytes that `saveBackup` writes into a file. */
-import { HoldfastError, unreachable } from '../../base/index.ts';
+import { bugError, HoldfastError, unreachable } from '../../base/index.ts';
 import {
   encodeBackup,
   type BackupOrigin,
@@ -152,12 +152,7 @@ class BackupCall implements Exchange {
       case 'watchStarted':
       case 'watchEvents':
       case 'watchEnded':
-        this.#finish(
-          new HoldfastError(
-            'internal',
-            `unexpected response to a backup request: ${response.type}`,
-          ),
-        );
+        this.#finish(bugError(`unexpected response to a backup request: ${response.type}`));
         return;
       default:
         unreachable(response);
@@ -202,7 +197,7 @@ class BackupCall implements Exchange {
     this.#end = { error };
     this.#cancelTimer();
     this.#ignoreAbort?.();
-    this.#start(error ?? new HoldfastError('internal', 'the backup ended before it began'));
+    this.#start(error ?? bugError('the backup ended before its header'));
     this.#wake();
     this.#connection.forget(this.#id);
     this.#connection.close('the backup has ended');

@@ -236,7 +236,7 @@ export class RegistryCalls {
     const [{ code }, fields] = [result, fieldsOf(result)];
     // Any other error, even `session-expired`, may be the cached result of the abandoned write.
     if (code === 'not-logged-in' || isWindowFull(code, fields)) {
-      throw new HoldfastError(code, textOf(result.message), { fields });
+      throw new HoldfastError(code, withRemedy(textOf(result.message)), { fields });
     }
   }
 

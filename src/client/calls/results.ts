@@ -1,5 +1,5 @@
 /** Types of successful results, and checks that a result's type matches its request. */
-import { HoldfastError, type Outcome } from '../../base/index.ts';
+import { bugError, type Outcome, type HoldfastError } from '../../base/index.ts';
 import type { QueryResponse, RegistryResult } from '../../registry/schema/index.ts';
 
 export type CommandResult = Exclude<RegistryResult, { type: 'error' }>;
@@ -7,7 +7,7 @@ export type QueryResult = Exclude<QueryResponse, { type: 'error' }>;
 
 /** Returns the error for a response whose type does not match the request. */
 export function unexpectedResult(type: string, outcome: Outcome = 'not-applied'): HoldfastError {
-  return new HoldfastError('internal', `unexpected response to a registry call: ${type}`, {
+  return bugError(`unexpected response to a registry call: ${type}`, {
     outcome,
   });
 }

@@ -1,5 +1,5 @@
 /** Appends to an error message how to change the limits that caused it. */
-import type { ErrorFields } from '../../base/index.ts';
+import { shownRejection, type ErrorFields } from '../../base/index.ts';
 import { defaultLimits } from '../../registry/schema/index.ts';
 
 /** Limits that get no hint appended, because their error messages already include a remedy. */
@@ -12,12 +12,13 @@ const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Appends the command that changes the exceeded limits to an error message. This is done in the
- * client because the registry stores its errors as results, which must be identical on all replicas
- * and in all releases.
+ * Rewords a node's message, and appends the command that changes the exceeded limits. This is done
+ * in the client because the registry stores its errors as results, which must be identical on all
+ * replicas and in all releases.
  * @param errors the fields of each error that the message describes
  */
-export function withRemedy(message: string, ...errors: readonly ErrorFields[]): string {
+export function withRemedy(sent: string, ...errors: readonly ErrorFields[]): string {
+  const message = shownRejection(sent);
   // Deduplicate, since the errors of several nodes may name the same limit.
   const limits = new Set(errors.flatMap(({ limit }) => limit ?? []));
   const names = [...limits].filter((limit) => !WITHOUT_REMEDY.has(limit));

@@ -1,5 +1,5 @@
 /** The interface between the registry client and the connections to a cluster. */
-import { unreachable, type Consistency, HoldfastError } from '../../base/index.ts';
+import { bugError, unreachable, type Consistency, type HoldfastError } from '../../base/index.ts';
 import type { StopSignal } from '../time/waiting.ts';
 import type {
   Channel,
@@ -56,7 +56,7 @@ export interface LinkResult {
 /** Extracts the status from the response to a `status` request. */
 export function statusIn({ response }: LinkResult): StatusReport {
   if (response.type === 'status') return response.status;
-  throw new HoldfastError('internal', `unexpected response to a status request: ${response.type}`);
+  throw bugError(`unexpected response to a status request: ${response.type}`);
 }
 
 /**

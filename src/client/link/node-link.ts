@@ -103,7 +103,10 @@ export class NodeLink {
   #opened({ address, nodeId, isTemporary }: NodeLinkOptions): void {
     const connection = this.#connection;
     if (nodeId !== undefined && connection.nodeId !== nodeId) {
-      connection.close(`${address} should be ${nodeId}, but ${connection.nodeId} responded there`);
+      connection.close(
+        `${address} should be ${nodeId}, but ${connection.nodeId} responded there: check the ` +
+          "members' addresses",
+      );
       return;
     }
     for (const exchange of this.#takeWaiting()) connection.send(exchange);

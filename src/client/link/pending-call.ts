@@ -1,4 +1,4 @@
-import { HoldfastError, type Outcome } from '../../base/index.ts';
+import { bugError, HoldfastError, type Outcome } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import type { Expiring } from '../time/deadlines.ts';
@@ -107,7 +107,7 @@ export class PendingCall implements Exchange, Expiring {
       return;
     }
     if (response.type !== 'error') {
-      this.fail(new HoldfastError('internal', `unexpected ${response.type} response`));
+      this.fail(bugError(`unexpected ${response.type} response`));
       return;
     }
     const error = errorFromWire(response);

@@ -127,7 +127,11 @@ class TcpEndpoint implements Channel {
     if (this.#closed || frames === undefined) return;
     this.#hasRequestedData ||= request.type !== 'login' && request.type !== 'status';
     if (!isKnownIn(this.#version, request)) {
-      this.#reject(request, 'wrong-version', 'the node runs an older release that cannot do this');
+      this.#reject(
+        request,
+        'wrong-version',
+        'the node runs an older release that cannot do this: upgrade it',
+      );
     } else if (frameRequest(frames, request, this.#version) === 0) {
       const limit = maxFrameBytesIn(this.#version);
       const message =

@@ -1,5 +1,5 @@
 /** Commands and queries for one map in its stored form. */
-import { HoldfastError } from '../../base/index.ts';
+import { bugError, HoldfastError } from '../../base/index.ts';
 import {
   decodeMapOptions,
   mapEntryPrefix,
@@ -68,8 +68,7 @@ export class MapAccess {
   ): Promise<KeyRecord> {
     const command = { type: 'mapPut', ...this.ref, key, value } as const;
     const { record } = resultOf(await this.#propose(command, options, needsSession), 'key').view;
-    if (record === undefined)
-      throw new HoldfastError('internal', 'unexpected response: the put returned no record');
+    if (record === undefined) throw bugError('unexpected response: the put returned no record');
     return record;
   }
 

@@ -1,5 +1,5 @@
 /** Renews a client's sessions in batches. */
-import { HoldfastError } from '../../base/index.ts';
+import { bugError, HoldfastError } from '../../base/index.ts';
 import {
   decodeLeaseResponse,
   encodeLeaseQuery,
@@ -156,7 +156,7 @@ async function askLeader(
     signal: deadline.signal,
   });
   if (response.type !== 'ok') {
-    throw new HoldfastError('internal', `unexpected response to a lease query: ${response.type}`);
+    throw bugError(`unexpected response to a lease query: ${response.type}`);
   }
   return { result: readResponse(decodeLeaseResponse, response.payload), sentAtMs };
 }

@@ -1,4 +1,4 @@
-import { HoldfastError, prefixEnd } from '../../base/index.ts';
+import { bugError, HoldfastError, prefixEnd } from '../../base/index.ts';
 import {
   type ByteString,
   type ConnectionId,
@@ -147,8 +147,7 @@ export class TableHandle implements Table {
       return { type: 'tableConnect', ...fixed, peer: id };
     });
     const [id] = resultOf(result, 'connections').connections;
-    if (id === undefined)
-      throw new HoldfastError('internal', 'unexpected response: the new link or monitor has no id');
+    if (id === undefined) throw bugError('unexpected response: the new link or monitor has no id');
     return this.#connection(id, fixed.key, { edge: fixed.edge, peer: session });
   }
 

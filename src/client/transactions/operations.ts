@@ -1,5 +1,5 @@
 import { knownOptions } from '../values/option-names.ts';
-import { HoldfastError, prefixEnd } from '../../base/index.ts';
+import { bugError, HoldfastError, prefixEnd } from '../../base/index.ts';
 import {
   leaseWith,
   type KeyView,
@@ -40,10 +40,7 @@ function resultAs<Type extends TxnOpResult['type']>(
   type: Type,
 ): Extract<TxnOpResult, { readonly type: Type }> {
   if (isOfType(result, type)) return result;
-  throw new HoldfastError(
-    'internal',
-    `unexpected result of an operation: ${result.type}, not ${type}`,
-  );
+  throw bugError(`unexpected result of an operation: ${result.type}, not ${type}`);
 }
 
 function isOfType<Type extends TxnOpResult['type']>(
@@ -55,10 +52,7 @@ function isOfType<Type extends TxnOpResult['type']>(
 
 function viewIn(result: TxnOpResult): KeyView {
   if ('view' in result) return result.view;
-  throw new HoldfastError(
-    'internal',
-    `unexpected result of an operation: ${result.type}, without a key`,
-  );
+  throw bugError(`unexpected result of an operation: ${result.type}, without a key`);
 }
 
 function readPut(result: TxnOpResult): RegistryRecord {
@@ -97,7 +91,7 @@ function ownerOf({ owner, ephemeral }: OperationPutOptions): LeaseId | undefined
   if (owner === undefined) return undefined;
   const id = sessionIdOf(owner, 'owner');
   if (id !== 0 && ephemeral !== true) return leaseWith(id);
-  const rule = id === 0 ? 'owner is 0: it must be a session' : 'give either ephemeral or owner';
+  const rule = id === 0 ? 'owner is 0: it must be a session id' : 'give either ephemeral or owner';
   throw new HoldfastError('invalid-argument', rule);
 }
 

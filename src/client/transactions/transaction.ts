@@ -182,7 +182,7 @@ function isTooDeep({ success, failure }: TxnCommand, levels = MAX_TXN_DEPTH): bo
 }
 
 function tooDeep(): HoldfastError {
-  const rule = `${MAX_TXN_DEPTH} is the most that the limit maxTxnDepth can allow`;
+  const rule = `maxTxnDepth cannot be raised above ${MAX_TXN_DEPTH}`;
   const text = `transactions nested more than ${MAX_TXN_DEPTH} deep: ${rule}`;
   return new HoldfastError('too-large', `${text}; send the inner ones separately`);
 }

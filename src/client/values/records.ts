@@ -3,6 +3,7 @@
  * public type.
  */
 import {
+  bugError,
   bytesToByteString,
   byteStringToBytes,
   HoldfastError,
@@ -212,8 +213,7 @@ export function viewToReadRecord(view: KeyView, now?: number): RegistryRecord | 
  * time, since the record was just written.
  */
 export function putViewToReadRecord({ record, lock }: KeyView): RegistryRecord {
-  if (record === undefined)
-    throw new HoldfastError('internal', 'unexpected response: the put returned no record');
+  if (record === undefined) throw bugError('unexpected response: the put returned no record');
   // Copy the value if it is a view into a received message, which never begins at offset 0. A value
   // at offset 0 is the copy that `put` made of its argument, and needs no second copy.
   const { value } = record;

@@ -1,4 +1,10 @@
-import { backoffMs, byteStringToBytes, HoldfastError, type Backoff } from '../../base/index.ts';
+import {
+  bugError,
+  backoffMs,
+  byteStringToBytes,
+  HoldfastError,
+  type Backoff,
+} from '../../base/index.ts';
 import {
   decodeQueryResponse,
   encodeQuery,
@@ -252,5 +258,5 @@ function rejectionOf(result: CommandResult): Exclude<TreeReleased, { readonly ty
 }
 
 function unexpected(what: string): HoldfastError {
-  return new HoldfastError('internal', `unexpected response to a hash tree request: ${what}`);
+  return bugError(`unexpected response to a hash tree request: ${what}`);
 }

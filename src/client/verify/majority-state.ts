@@ -86,7 +86,7 @@ function verified(
     if (right.includes(reading)) return { id, state: 'equal', ...read, note: '' };
     const hasSameKeys =
       reading !== reference && root === reference?.root && revision === reference.revision;
-    const note = hasSameKeys ? `its keys are those of ${reference.member.id}` : '';
+    const note = hasSameKeys ? `its keys match those of ${reference.member.id}` : '';
     return { id, state: 'diverged', ...read, note };
   }
   const { type, note } = reading;

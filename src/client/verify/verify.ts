@@ -117,7 +117,7 @@ export class Verify {
           throw error;
       }
       this.#throwIfOver(
-        'another session keeps the hash trees locked: wait for its verification to end',
+        'another verification has locked the hash trees: wait for it to end',
         'locked',
       );
       await this.#pause(round, deadline.signal);
@@ -220,7 +220,7 @@ export class Verify {
       // A correct replica begins to hash when it applies the command that locks the trees. This
       // replica has not, so it must have rejected the command, and its state differs.
       if (reply.type === 'ok')
-        return { type: 'unlocked', note: 'its hash tree could not be locked' };
+        return { type: 'unlocked', note: 'its hash tree could not be locked for the comparison' };
       return {
         type: 'behind',
         note: 'it has no hash tree for this index: its history was compacted',

@@ -1,4 +1,4 @@
-import { HoldfastError, unreachable } from '../../base/index.ts';
+import { bugError, HoldfastError, unreachable } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
 import { type Request, type Response, WATCH_WINDOW_BYTES } from '../../protocol/index.ts';
 import { decodeEvents } from '../../registry/schema/index.ts';
@@ -142,9 +142,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       case 'leader':
       case 'backupStarted':
       case 'backupChunk':
-        this.#finish(
-          new HoldfastError('internal', `unexpected response to a watch request: ${response.type}`),
-        );
+        this.#finish(bugError(`unexpected response to a watch request: ${response.type}`));
         return;
       default:
         unreachable(response);

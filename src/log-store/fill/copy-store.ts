@@ -56,7 +56,7 @@ export async function copyWhileOpen(
   // Delete the empty store that this call created, so that no node starts on it.
   await from.destroy();
   const text = `there is no ${from.kind} store to copy from; check its path`;
-  throw new HoldfastError('data-directory', `${text}, unless it was destroyed after its copy`);
+  throw new HoldfastError('data-directory', `${text}. An earlier copy may have deleted it`);
 }
 
 /** Fills `to`, unless it has data. Resolves to a remedy if it is no copy of `from` afterwards. */

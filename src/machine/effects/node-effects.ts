@@ -34,7 +34,10 @@ const handled = new WeakSet<object>();
 /** Runs `handleEffects`, but throws if this state machine instance already has a handler. */
 export async function handleOnce<E>(machine: object, parts: HandlingParts<E>): Promise<void> {
   if (handled.has(machine)) {
-    throw new HoldfastError('invalid-argument', 'this node already has an effect handler');
+    throw new HoldfastError(
+      'invalid-argument',
+      'this node already has an effect handler: abort its signal first',
+    );
   }
   handled.add(machine);
   try {

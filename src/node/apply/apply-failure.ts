@@ -54,9 +54,9 @@ export function applyFailure(
       : `the last resort is --skip-entry ${tokens.join(',')} (the option skipEntries)`;
   const why = oneLine(messageOf(error), MAX_CAUSE_CHARS);
   const text =
-    `the state machine could not apply log index ${index}: ${why}. ` +
-    'Nothing is lost: start the node again, and it applies the entry from its log. ' +
-    'If it stops there again, give it more memory, or code in which this is fixed. ' +
-    `If every node stops there, ${skip}: see docs/operators/runbooks/failing-entry.md`;
+    `the state machine could not apply log index ${index}: ${why}. Nothing is lost: start the ` +
+    'node again, and it applies the entry from its log. If it stops there again, give it more ' +
+    `memory, or fix the state machine. If every node stops there, ${skip}: see ` +
+    'docs/operators/runbooks/failing-entry.md';
   return new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
 }

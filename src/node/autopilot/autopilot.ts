@@ -173,7 +173,7 @@ export class Autopilot implements AutopilotCalls {
     for (const { id, address, role, state } of replicas) {
       const isLost = state === 'dead' || state === 'replaced';
       if (role !== 'voter' || !isLost || voters.includes(id)) continue;
-      const text = `the voter ${id} at ${address} vanished without a hand-over, so it is removed`;
+      const text = `the voter ${id} at ${address} is gone without a graceful stop: removing it`;
       this.#options.environment.log('warn', text);
     }
     return true;

@@ -283,7 +283,7 @@ export class Bootstrap {
         ? `received the bootstrap record from ${peer.id}`
         : self === undefined
           ? `joining the cluster of ${peer.id}`
-          : `the cluster has recorded another store for this node (${self.storeId}): rejoining`;
+          : `this node has lost its earlier store (${self.storeId}): rejoining`;
     this.#end({ type: 'record', record, how, from: peer });
   }
 

@@ -115,7 +115,7 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
   if (lineage === undefined || id === undefined) {
     throw new HoldfastError(
       'corrupt-data',
-      `the store's restore record cannot be read: ${clusterId}`,
+      `the restore record of this store is damaged (${clusterId}): restore it again`,
     );
   }
   const peers = new Map(ids.map((one) => [one, members[one]!.address]));
@@ -147,7 +147,7 @@ export function checkSeed(
     const isAlone = what === 'the peers' && seed.peers.size === 1;
     const remedy = isAlone
       ? 'start it without peers'
-      : 'start it with the options of the restore, or restore it again';
+      : 'give the start and the restore the same id, cluster name and peers';
     const text =
       `this store was restored or recovered for ${what} ${restored}, but it was started for ` +
       `${started}: ${remedy}`;

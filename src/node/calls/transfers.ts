@@ -48,7 +48,10 @@ export class Transfers implements LeaderService {
         settleWaiter(waiter, failure('membership-refused', alone));
         return true;
       }
-      settleWaiter(waiter, failure('no-quorum', 'no other voter can be reached to take over'));
+      settleWaiter(
+        waiter,
+        failure('no-quorum', 'no other voter can be reached to take over: see `holdfast status`'),
+      );
       return true;
     }
     // Wait while the target is behind: it could serve no client until it has caught up, whereas
@@ -80,7 +83,7 @@ export class Transfers implements LeaderService {
     this.#pending = [];
     // The outcome is unknown: the target may have been asked to campaign, and can still win. Or
     // this leader has stepped down, and another node was elected.
-    const text = `${event.to} did not become the leader in time`;
+    const text = `${event.to} did not become the leader in time: check its status, and retry`;
     const missed = failure('timeout', text, { outcome: 'unknown' });
     settleAll(pending, event.completed ? DONE : missed);
   }

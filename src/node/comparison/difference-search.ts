@@ -157,7 +157,7 @@ const NO_TIME = 'no time was left to list the entries that differ: give a longer
 
 function problemOf(response: StateDetail | undefined): string {
   return response === undefined
-    ? 'its entries took too long: give a longer timeout'
+    ? 'listing its entries timed out: give a longer timeout'
     : response.problem;
 }
 

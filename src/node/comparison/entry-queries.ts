@@ -128,7 +128,7 @@ export class EntryQueries {
   /** Captures the state at once, and reads it while commands continue. */
   async #read(question: EntryQuery): Promise<Uint8Array> {
     if (this.#responding === MAX_CONCURRENT)
-      throw new Error(`${MAX_CONCURRENT} others are under way`);
+      throw new Error(`it is busy with ${MAX_CONCURRENT} other comparisons`);
     const entries = this.#stateMachine.entriesToCompare?.();
     if (entries === undefined) throw new Error('its state machine has no `entriesToCompare`');
     this.#responding += 1;
@@ -182,6 +182,6 @@ function collectorFor(question: EntryQuery): BucketSums | EntryList {
     case 'list':
       return new EntryList(question.buckets, question.values);
     default:
-      throw new Error(`its release does not know the question ${JSON.stringify(question)}`);
+      throw new Error(`its release does not support the request ${JSON.stringify(question)}`);
   }
 }

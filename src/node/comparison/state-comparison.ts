@@ -237,7 +237,8 @@ export class StateComparisons {
 
   /** Takes the snapshot at once, and hashes it while commands continue. */
   async #hashAt(index: LogIndex): Promise<string> {
-    if (this.#hashing === MAX_HASHING) throw new Error(`${MAX_HASHING} others are under way`);
+    if (this.#hashing === MAX_HASHING)
+      throw new Error(`it is busy with ${MAX_HASHING} other comparisons`);
     const version = machineVersionOf(this.#raft.membershipAt(index));
     const isStopped = (): boolean => this.#stopped;
     const { environment } = this.#runtime;

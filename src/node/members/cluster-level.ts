@@ -253,7 +253,7 @@ export class ClusterLevel {
   settling(): string {
     if (this.isUnused()) return 'a new cluster raises its level as soon as it has a leader';
     const seconds = Math.ceil(this.#runtime.settings.levelDelayMs / 1000);
-    return `it is raised automatically once all members have been connected for ${seconds} s`;
+    return `the level rises automatically once all members are connected for ${seconds} s`;
   }
 }
 

@@ -59,7 +59,7 @@ export class ClusterTimeout {
       if (isChange) environment.log('info', `${text} from now on`);
       return;
     }
-    const how = `restart the other nodes with ${this.#ownMs}, too, to change it`;
+    const how = `to change it, restart all nodes with ${this.#ownMs}`;
     environment.log('warn', `${text}, not ${this.#ownMs} as in the settings of this node: ${how}`);
   }
 

@@ -157,7 +157,7 @@ export class MemberChanges implements LeaderService {
     if (role !== 'leader' || (learners.includes(id) && !promotable.includes(id))) return;
     const other = promotable.find((one) => one !== id);
     if (other === undefined) return;
-    const why = `${other} is being reinstalled; one at a time`;
+    const why = `${other} is being reinstalled: wait until it has rejoined`;
     throw new HoldfastError('membership-refused', `${id} cannot be reinstalled now: ${why}`);
   }
 

@@ -9,8 +9,8 @@ const REPEAT_MS = 10_000;
 /** The status shows a stall for this long. */
 const RECENT_MS = 60_000;
 const REMEDY =
-  'If your program does long synchronous work, run the node on its own thread (the option ' +
-  '`thread`). Otherwise look for a paused process, or a lack of CPU time or memory';
+  'That delays heartbeats. Check for a paused process, or a lack of CPU or memory. If your own ' +
+  'code blocks it, run the node in a Worker (the option `thread` of Holdfast.start)';
 
 export class LoopStalls {
   readonly #environment: Environment;

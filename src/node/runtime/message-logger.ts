@@ -38,7 +38,7 @@ export class MessageLogger {
     const now = this.#environment.now();
     if (now - (this.#ignoredAt.get(reason) ?? -Infinity) < REPEAT_MS) return;
     this.#ignoredAt.set(reason, now);
-    this.#environment.log('debug', `ignored ${type} of ${from} in term ${term}: ${reason}`);
+    this.#environment.log('debug', `ignored ${type} from ${from} in term ${term}: ${reason}`);
   }
 }
 

@@ -32,9 +32,9 @@ export class SlowMachineMonitor {
     if (now - this.#warnedAt < REPEAT_MS) return;
     this.#warnedAt = now;
     const text =
-      `the state machine took ${Math.round(tookMs)} ms to ${what}, and the node did nothing else ` +
-      `meanwhile. A leader is replaced after ${settings.electionTimeoutMs} ms ` +
-      '(electionTimeoutMs): divide the work, or raise that limit on all nodes';
+      `the state machine took ${Math.round(tookMs)} ms to ${what}, which blocked the node. A ` +
+      `leader is replaced after ${settings.electionTimeoutMs} ms (electionTimeoutMs): divide ` +
+      'the work, or raise that limit on all nodes';
     environment.log('warn', text);
   }
 }

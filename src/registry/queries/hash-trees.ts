@@ -43,8 +43,11 @@ function faultOf(query: TreeQuery): string | undefined {
       return undefined;
     case 'treeBucket': {
       const { path, level, bucket } = query;
-      if (level === 0) return bucket === 0 ? undefined : `level 0 has bucket 0 only, not ${bucket}`;
-      if (level > 1) return `a node of a hash tree has levels 0 and 1, not ${level}`;
+      if (level === 0)
+        return bucket === 0
+          ? undefined
+          : `at level 0 of a hash tree the bucket must be 0, not ${bucket}`;
+      if (level > 1) return `the level of a hash tree bucket must be 0 or 1, not ${level}`;
       if (path.length >= WHOLE_PATH)
         return 'a sub-prefix has only keys below it: list its keys instead';
       return faultOfBucket(bucket);
@@ -60,7 +63,7 @@ function faultOf(query: TreeQuery): string | undefined {
 
 function faultOfBucket(bucket: number): string | undefined {
   if (bucket < TREE_BUCKETS) return undefined;
-  return `buckets and segments count from 0 to ${TREE_BUCKETS - 1}, not ${bucket}`;
+  return `a hash tree bucket or segment must be from 0 to ${TREE_BUCKETS - 1}, not ${bucket}`;
 }
 
 /** The hashes that a ready tree returns, or the tree state that prevents the query. */

@@ -301,7 +301,7 @@ export class SnapshotReader {
     const blocks = reader.varint();
     const digest = reader.u32();
     if (blocks !== this.#blocks || digest !== this.#digest) {
-      this.#damaged(`the end of a snapshot of ${blocks} blocks, but other blocks came before it`);
+      this.#damaged(`its end marker (${blocks} blocks) does not match the blocks before it`);
     }
     if (state.store.revision !== this.#revision) {
       this.#damaged(`history ends at ${state.store.revision}, not at ${this.#revision}`);

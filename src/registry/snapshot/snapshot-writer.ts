@@ -134,7 +134,7 @@ export function* writeInPlace(view: SnapshotView): Generator<Uint8Array, void, u
     blocks.items.u8(ItemTag.end).varint(blocks.count).u32(blocks.digest);
     yield* blocks.finish();
   } finally {
-    view.close('it was read to its end, or its reader left');
+    view.close('it was read to its end, or its reader was closed');
   }
 }
 

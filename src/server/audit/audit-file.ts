@@ -182,7 +182,7 @@ async function openFile(path: string): Promise<OpenFile> {
   // Check the file type first: opening a named pipe would block until the pipe has a reader.
   const present = await stat(path).catch(() => undefined);
   if (present !== undefined && !present.isFile() && !present.isCharacterDevice()) {
-    throw new Error('it is no file');
+    throw new Error('it is not a file');
   }
   const handle = await open(path, 'a', MODE);
   const { dev: device, ino: inode } = await handle.stat();

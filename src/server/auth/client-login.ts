@@ -188,7 +188,7 @@ export class ClientLogin {
       result(
         new HoldfastError(
           'invalid-argument',
-          'an authentication proof arrived without a challenge',
+          'the client sent an authentication proof without requesting a challenge',
         ),
       );
       return;

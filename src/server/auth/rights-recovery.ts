@@ -122,7 +122,9 @@ export class RightsRecovery {
 }
 
 function notRecovered(cause: HoldfastError): HoldfastError {
-  const rule = 'this node serves no clients until it has learned the permissions from a leader';
+  const rule =
+    'this node serves no clients until it has received users and roles from a leader: use ' +
+    'another node';
   const { code, message, fields } = cause;
   return new HoldfastError(code, `${rule}: ${message}`, { fields, cause });
 }

@@ -11,7 +11,9 @@ export interface MaintainedServer {
   readonly restartEmpty: () => void;
 }
 
-const QUARANTINE = 'this node is quarantined: its data may differ from that of the other nodes';
+const QUARANTINE =
+  'this node is quarantined: its data may differ from that of the other nodes (see `holdfast ' +
+  'verify`)';
 
 /** How often a node checks for an interrupted reinstall. */
 const RECHECK_MS = 1_000;

@@ -96,7 +96,7 @@ export class MachineActivity implements HostedObserver {
   }
 
   dateIsAhead(ms: number): void {
-    const what = `the machines' date is ${Math.round(ms / 1000)} s ahead of this node's clock`;
+    const what = `the replicated date is ${Math.round(ms / 1000)} s ahead of this node's clock`;
     const effect = 'schedules and timers with a date wait until the clock has caught up';
     const remedy = "Check the clocks: this one is behind, or an earlier leader's was ahead";
     const reset = 'In the second case `holdfast machine reset-date` ends the wait';

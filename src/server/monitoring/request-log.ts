@@ -1,4 +1,4 @@
-import { oneLine } from '../../base/index.ts';
+import { oneLine, shownRejection } from '../../base/index.ts';
 import type { CallTiming, Environment } from '../../node/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import { decodeResult } from '../../registry/index.ts';
@@ -39,7 +39,7 @@ export class RequestLog {
     if (open.type === 'call' && open.action !== undefined) {
       this.#acted(open.action, open, response, client);
     } else if (response.type === 'error' && response.code === 'denied') {
-      this.#wasDenied(open, response.message, client);
+      this.#wasDenied(open, shownRejection(response.message), client);
     } else if (open.type === 'call' && this.#clock.hasPassed(this.#slowMs, open.begunAt)) {
       this.#wasSlow(open, response, client);
     }
@@ -53,7 +53,8 @@ export class RequestLog {
 
   #acted(action: string, open: OpenCall, response: Response, client: ConnectedClient): void {
     const failure = failureIn(response, open.request);
-    const result = failure === undefined ? 'done' : `${failure.code}: ${failure.message}`;
+    const result =
+      failure === undefined ? 'done' : `${failure.code}: ${shownRejection(failure.message)}`;
     const line = `${describeClient(client)} asked to ${action}: ${result}`;
     this.#environment.log('info', oneLine(line));
   }

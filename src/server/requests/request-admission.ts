@@ -98,7 +98,10 @@ export class RequestAdmission {
     // A node that is still catching up may trust the certificate of a member removed since.
     const isMember = isRemote && this.#ends.login === NODE && request.type !== 'status';
     if (isMember && this.#context.logins.recovery.isBlank) {
-      return new HoldfastError('no-leader', 'this node has yet to catch up; use another node');
+      return new HoldfastError(
+        'no-leader',
+        'this node has not caught up with the leader; use another node',
+      );
     }
     return undefined;
   }

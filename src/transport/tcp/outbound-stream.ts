@@ -46,7 +46,7 @@ export interface OutboundOptions {
   readonly lost: (cause: 'closed' | 'overflow') => void;
 }
 
-const HAS_DUPLICATE = 'another process with the same store is connected';
+const HAS_DUPLICATE = 'another process with a copy of this store is connected';
 
 type State =
   | { readonly type: 'stopped' }

@@ -24,6 +24,8 @@ import type { PeerCertificates } from './options.ts';
 
 /** The tolerated clock skew: a join token may be dated this far in the future. */
 const MAX_SKEW_MS = 300_000;
+const TO_ADMIT = 'give the peer a certificate that does, or a token from `holdfast member token`';
+const TO_JOIN = 'see `holdfast member add` and `holdfast member token`';
 
 /** A connection to a peer. */
 interface PeerConnection {
@@ -132,7 +134,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     // Require a certificate here, since the listener may admit clients without one.
     const certificate = this.#options.peerCertificate(connection);
     if (certificate === undefined)
-      return rejection('a node must present a certificate, but this one sent none');
+      return rejection('the peer sent no certificate: start it with tls.cert and tls.key');
     if (this.#rule === 'any') return undefined;
     if (this.#hasOwnNames(certificate)) return undefined;
     const address =
@@ -155,15 +157,16 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     if (!isNamed) {
       const wanted =
         this.#rule === 'id' ? `'${peer.id}'` : `the host of ${address ?? peer.address}`;
-      return rejection(
-        `a node's certificate must name it, but this one does not name ${wanted}; ${token}`,
-      );
+      return rejection(`the certificate does not name ${wanted}, and ${token}: ${TO_ADMIT}`);
     }
     if (this.#isJoining) {
-      return rejection(`this node's join token is not for the cluster of '${peer.id}'`);
+      return rejection(
+        `this node's join token is not for the cluster of '${peer.id}': create one there with ` +
+          '`holdfast member token`',
+      );
     }
     this.#options.askMembers();
-    return rejection(`this node does not know '${peer.id}' as a member; ${token}`);
+    return rejection(`this node does not know '${peer.id}' as a member, and ${token}: ${TO_JOIN}`);
   }
 
   #acceptEarly(peer: PeerIdentity, connection: Connection): void {
@@ -240,7 +243,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
 
   /** Why the peer's join token does not admit it; undefined when it does. */
   #faultOfToken({ id, storeId, joinToken = '' }: PeerIdentity): string | undefined {
-    if (joinToken === '') return 'see `holdfast member token`';
+    if (joinToken === '') return 'the peer has no join token';
     const token = readToken(joinToken);
     if (token === undefined) return 'its join token is damaged';
     if (token.id !== id) return `its join token is for '${token.id}'`;
@@ -248,7 +251,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     if (clusterId !== '' && clusterId !== token.clusterId) {
       return 'its join token is for another cluster';
     }
-    if (!this.#isSignedByMember(token)) return `its join token is not from a member's certificate`;
+    if (!this.#isSignedByMember(token))
+      return "its join token was not signed with a member's certificate";
     // A token has to be unexpired only for the node's first connection. After the node has joined,
     // the token stays valid together with the store id that is on record.
     const recorded = this.#options.members()[id]?.storeId ?? '';
@@ -258,7 +262,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       this.#options.reliesOnToken(id, token.by);
       return undefined;
     }
-    return "its join token has expired, by this node's clock: it is valid for an hour";
+    return "its join token has expired (it is valid for an hour, by this node's clock)";
   }
 
   /**

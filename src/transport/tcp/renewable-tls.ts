@@ -132,7 +132,7 @@ export class RenewableTls implements TlsOptions {
   /** Returns the texts encoded anew. Throws unless they work wherever the present ones do. */
   #proven({ key, cert, ca }: CertificateTexts, owner: Owner): CertificateTexts {
     if (ca !== undefined && this.ca === undefined) {
-      throw new Error('this node was started without an authority: start it anew to add one');
+      throw new Error('this node was started without tls.ca: restart it to add one');
     }
     const next = readTls({ key, cert, ca: ca ?? this.ca }) as CertificateTexts;
     const found = defectsOf(next);

@@ -82,7 +82,11 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
     if (issuer !== undefined) {
       const trusted = ca === undefined ? "the system's CAs" : 'tls.ca';
       const remedy = 'append any intermediate CA to the certificate, or trust the issuer';
-      defects.set('issuer', `tls.cert leads to (${issuer}), which is not in ${trusted}: ${remedy}`);
+      defects.set(
+        'issuer',
+        `the chain of tls.cert ends at the issuer (${issuer}), which is not in ${trusted}: ` +
+          `${remedy}`,
+      );
     }
   }
   const isExplained = defects.size > 0;

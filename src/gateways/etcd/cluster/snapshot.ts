@@ -1,5 +1,5 @@
 /** Sends backups to etcd clients. `holdfast snapshot restore` can read them, but etcd cannot. */
-import { HoldfastError } from '../../../base/index.ts';
+import { bugError } from '../../../base/index.ts';
 import { encodeBackup, sealBackup, type BackupOrigin } from '../../../protocol/index.ts';
 import { dateNow } from '../../../system/index.ts';
 import type { Draft } from '../api/index.ts';
@@ -53,7 +53,7 @@ class Backup {
   async begun(): Promise<BackupOrigin> {
     const first = await this.#next();
     if (first.type === 'backupStarted') return first.origin;
-    throw new HoldfastError('internal', `unexpected response to a backup request: ${first.type}`);
+    throw bugError(`unexpected response to a backup request: ${first.type}`);
   }
 
   async *chunks(): AsyncGenerator<Uint8Array> {

@@ -1,5 +1,6 @@
 /** Sends requests to the node over a channel, and matches the responses to their calls. */
 import {
+  bugError,
   byteStringToUtf8,
   fieldsOf,
   HoldfastError,
@@ -308,7 +309,7 @@ export class NodeCalls {
       const response = (found: Response): void => {
         try {
           if (found.type === 'ok') resolve(read(found.payload));
-          else reject(new HoldfastError('internal', `unexpected response ${found.type}`));
+          else reject(bugError(`unexpected response ${found.type}`));
         } catch (error) {
           failed(error as Error);
         }
@@ -376,7 +377,7 @@ function expected<Found extends { readonly type: string }, Type extends string>(
   found: Found | RegistryError,
 ): Extract<Found, { readonly type: Type }> {
   if (found.type === type) return found as Extract<Found, { readonly type: Type }>;
-  if (!isRejection(found)) throw new HoldfastError('internal', `unexpected ${found.type}`);
+  if (!isRejection(found)) throw bugError(`unexpected ${found.type}`);
   throw new HoldfastError(found.code, byteStringToUtf8(found.message), { fields: fieldsOf(found) });
 }
 

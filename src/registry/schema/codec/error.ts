@@ -58,7 +58,7 @@ export function denialIn(payload: Uint8Array): RegistryError | undefined {
 export function readRegistryError(reader: ByteReader): RegistryError {
   const number = reader.u8();
   const code = CODES[number % HAS_FIELDS];
-  if (code === undefined) throw new MalformedBytesError(`no error code has the number ${number}`);
+  if (code === undefined) throw new MalformedBytesError(`unknown error code ${number}`);
   const rejection = { type: 'error', code, message: reader.byteString() } as const;
   return number < HAS_FIELDS ? rejection : { ...rejection, fields: readErrorFields(reader) };
 }

@@ -14,7 +14,7 @@ export function causeNumber(cause: KeyEvent['cause']): number {
 /** Throws `MalformedBytesError` when no cause has the number. */
 export function causeOf(number: number): KeyEvent['cause'] {
   const cause = CAUSES[number];
-  if (cause === undefined) throw new MalformedBytesError(`no cause has the number ${number}`);
+  if (cause === undefined) throw new MalformedBytesError(`unknown event cause ${number}`);
   return cause;
 }
 

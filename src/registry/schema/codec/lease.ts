@@ -108,7 +108,7 @@ function decode<T>(
   const reader = openReader(bytes, what);
   const tag = reader.u8();
   if (tag !== Tag.keepAlive && tag !== Tag.leases) {
-    throw new MalformedBytesError(`no ${what} has the number ${tag}`);
+    throw new MalformedBytesError(`unknown ${what} type ${tag}`);
   }
   const decoded = read(reader, tag);
   reader.end();

@@ -88,7 +88,7 @@ function readReason(reader: ByteReader): DisconnectReason {
     case ReasonTag.exit: {
       const peer = reader.varint() as SessionId;
       const why = readEnd(reader);
-      if (why === 'dropped') throw new MalformedBytesError('a session is not dropped');
+      if (why === 'dropped') throw new MalformedBytesError('invalid session end type');
       return { type: 'exit', peer, why };
     }
     case ReasonTag.erased:
@@ -98,13 +98,13 @@ function readReason(reader: ByteReader): DisconnectReason {
     case ReasonTag.tableDown:
       return { type: 'tableDown', why: readEnd(reader) };
     default:
-      throw new MalformedBytesError(`no reason has the number ${tag}`);
+      throw new MalformedBytesError(`unknown notice type ${tag}`);
   }
 }
 
 function readEnd(reader: ByteReader): SessionEnd | 'dropped' {
   const number = reader.u8();
   const end = ENDS[number];
-  if (end === undefined) throw new MalformedBytesError(`no end has the number ${number}`);
+  if (end === undefined) throw new MalformedBytesError(`unknown session end type ${number}`);
   return end;
 }

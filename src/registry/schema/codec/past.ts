@@ -261,7 +261,7 @@ function writeChange(writer: ByteWriter, change: PastChange): void {
 function readChange(reader: ByteReader): PastChange {
   const number = reader.u8();
   const type = CHANGES[number];
-  if (type === undefined) throw new MalformedBytesError(`no change has the number ${number}`);
+  if (type === undefined) throw new MalformedBytesError(`unknown change type ${number}`);
   const cause = causeOf(reader.u8());
   const key = reader.byteString();
   const session = reader.varint() as SessionId;

@@ -197,7 +197,7 @@ function readBody(reader: ByteReader, tag: number, sent?: SentCommand): Registry
       const token = reader.varint() as FencingToken;
       const result = { type: 'lock', revision, token, held: reader.boolean() } as const;
       const delayMs = reader.remaining === 0 ? undefined : reader.varint();
-      if (delayMs === 0) throw new MalformedBytesError('a grant reports no lock-delay of 0');
+      if (delayMs === 0) throw new MalformedBytesError('invalid lock-delay of 0');
       return delayMs === undefined ? result : { ...result, delayMs };
     }
     case Tag.session: {
@@ -223,5 +223,5 @@ function readBody(reader: ByteReader, tag: number, sent?: SentCommand): Registry
 }
 
 function unknown(tag: number): never {
-  throw new MalformedBytesError(`no result has the number ${tag}`);
+  throw new MalformedBytesError(`unknown result type ${tag}`);
 }

@@ -67,6 +67,6 @@ export function readPastSessions(reader: ByteReader): PastSession[] {
 function readEnd(reader: ByteReader): PastSession['end'] {
   const number = reader.u8();
   const why = ENDS[number];
-  if (why === undefined) throw new MalformedBytesError(`no end has the number ${number}`);
+  if (why === undefined) throw new MalformedBytesError(`unknown session end type ${number}`);
   return why === 'open' ? undefined : { why, time: reader.varint() };
 }

@@ -161,7 +161,8 @@ function writePath(writer: ByteWriter, path: TreePath): void {
 
 function readPath(reader: ByteReader): TreePath {
   const length = reader.u8();
-  if (length > MAX_PATH) throw new MalformedBytesError(`a tree path of ${length} names`);
+  if (length > MAX_PATH)
+    throw new MalformedBytesError(`invalid hash tree path of length ${length}`);
   return Array.from({ length }, () => reader.byteString());
 }
 
@@ -181,7 +182,6 @@ function hex(word: number): string {
 
 function oneOf<T>(values: readonly T[], number: number, what: string): T {
   const value = values[number];
-  if (value === undefined)
-    throw new MalformedBytesError(`no tree ${what} has the number ${number}`);
+  if (value === undefined) throw new MalformedBytesError(`unknown hash tree ${what} ${number}`);
   return value;
 }

@@ -379,6 +379,6 @@ export function readOpResult(reader: ByteReader, depth: number): TxnOpResult {
     case ResultTag.txn:
       return { type: 'txn', ...readBranchResult(reader, depth + 1) };
     default:
-      throw new MalformedBytesError(`no operation's result has the number ${tag}`);
+      throw new MalformedBytesError(`unknown operation result type ${tag}`);
   }
 }
