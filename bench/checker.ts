@@ -99,7 +99,7 @@ async function checkFile(): Promise<void> {
     const writer = await HistoryWriter.create(path);
     for (const one of history.toSorted((a, b) => a.return! - b.return!)) writer.write(one);
     await writer.close();
-    await measured('a file of it, read and judged', async () => {
+    await measured('a file of it, read and checked', async () => {
       check({ checker: register, checked: await readHistory(path) });
     });
   } finally {

@@ -58,7 +58,7 @@ export class ClientProcess {
     const marks: CpuMs[] = [];
     const reply = await this.#ask({ type: 'load', spec }, () => void marks.push(read()));
     const [before = [], after = []] = await Promise.all(marks);
-    if (reply.type !== 'result') throw new Error(`the client process answered ${reply.type}`);
+    if (reply.type !== 'result') throw new Error(`the client process responded with ${reply.type}`);
     const { perSecond, latency, calls } = reply.result;
     return {
       perSecond,

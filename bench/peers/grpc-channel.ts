@@ -140,7 +140,7 @@ export class GrpcChannel {
       this.#window += body.readUInt32BE(0);
       this.#send();
     } else if (type === Frame.reset || type === Frame.goAway) {
-      this.#lost(new Error(`${this.#authority} refused to go on (HTTP/2 frame ${type})`));
+      this.#lost(new Error(`${this.#authority} ended the call (HTTP/2 frame ${type})`));
     }
     const isOver = (type === Frame.data || type === Frame.headers) && (flags & END_STREAM) !== 0;
     if (isOver && call !== undefined) this.#finish(stream, call);
@@ -150,7 +150,7 @@ export class GrpcChannel {
     this.#calls.delete(stream);
     const bytes = Buffer.concat(call.chunks);
     if (bytes.length >= GRPC_PREFIX_BYTES) call.resolve(bytes.subarray(GRPC_PREFIX_BYTES));
-    else call.reject(new Error(`${this.#authority} answered with an error`));
+    else call.reject(new Error(`${this.#authority} returned an error`));
   }
 
   #giveWindow(size: number): void {

@@ -131,11 +131,11 @@ function figuresOf(spec: H2loadSpec, output: string, log: string): Figures {
   const failed = Number(/(\d+) failed/.exec(output)?.[1] ?? 0);
   const bytes = Number(/\((\d+)\) data/.exec(output)?.[1] ?? 0);
   if (done === 0 || failed > 0) {
-    throw new Error(`h2load: ${done} answers, ${failed} failures: ${output.trim().slice(-200)}`);
+    throw new Error(`h2load: ${done} responses, ${failed} failures: ${output.trim().slice(-200)}`);
   }
   if (bytes / done < spec.leastReplyBytes) {
     const each = (bytes / done).toFixed(1);
-    throw new Error(`answers of ${each} B on average: the server refused some of the requests`);
+    throw new Error(`responses of ${each} B on average: the server rejected some requests`);
   }
   const latencies: number[] = [];
   for (const line of log.split('\n')) {

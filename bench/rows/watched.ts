@@ -46,7 +46,7 @@ class Audience {
     const request = getOver(`http://${endpoint}${path}`, { agent: this.#agent }, (response) => {
       response.resume();
       if (response.statusCode !== 200) {
-        this.#fault = new Error(`${path} was answered with ${response.statusCode}`);
+        this.#fault = new Error(`${path} returned status ${response.statusCode}`);
       }
     });
     // The last requests end with the agent.

@@ -123,7 +123,7 @@ const rules = ruleChecker({
     const parts = [...byKey(relevant)].map(([key, part]) => [key, viewOf(part)] as const);
     return { parts: new Map(parts) };
   },
-  takes: 'an answered read',
+  takes: 'a completed read',
   couldFail: ({ parts }) => [...parts.values()].some(({ reads }) => reads.length > 0),
   rules: [inEach(once), inEach(noPhantom), inEach(onlyGrows), inEach(inTime)],
   counts: ({ parts }) => {
@@ -152,6 +152,6 @@ export const append: Checker = {
     const verdict = rules.check(history, options);
     const repeated = repeatedIn(history);
     if (repeated === undefined) return verdict;
-    return { type: 'unknown', why: `${repeated}, so reads do not tell whose it is` };
+    return { type: 'unknown', why: `${repeated}, so reads do not show whose it is` };
   },
 };

@@ -187,7 +187,7 @@ const rules = ruleChecker({
   name: 'bank',
   promise: 'the sum of all balances is the same in every read',
   view: viewOf,
-  takes: 'an answered read',
+  takes: 'a completed read',
   couldFail: ({ reads }) => reads.length > 0,
   rules: [totalStays, noDebt, oneStatePerRevision, revisionsAddUp],
   counts: ({ transfers, reads }) => ({ transfers: transfers.length, reads: reads.length }),

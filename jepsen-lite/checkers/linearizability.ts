@@ -70,7 +70,7 @@ export function checkLinearizable<State>(
     return { type: 'unknown', why: `the history has no operations of the model ${model.name}` };
   }
   if (!couldFail(model, parts)) {
-    return provesNothing(model.takes ?? 'an answer');
+    return provesNothing(model.takes ?? 'a result');
   }
   return { type: 'ok', how: checked.searched === 0 ? 'witness' : 'search', checked };
 }

@@ -28,7 +28,7 @@ export interface Model<State> {
    * every output does. A history without such operations proves nothing.
    */
   tells?(operation: Operation): boolean;
-  /** Describes the operations that `tells` accepts, for messages: `an answered read`. */
+  /** Describes the operations that `tells` accepts, for messages: `a completed read`. */
   readonly takes?: string;
   /**
    * Optional, for objects that hold one value at a time: the state that the operation requires and

@@ -23,7 +23,7 @@ export const registerModel: Model<RegisterState> = {
   accesses: (operations) => accessesOf(operations, ABSENT),
   kindOf: calledWith,
   readsOnly: ({ f }) => READS.has(f),
-  takes: 'an answered get, cas or increment, or a delete that returns the old value',
+  takes: 'a completed get, cas or increment, or a delete that returns the old value',
   tells: ({ f, output }) =>
     READS.has(f) ||
     f === 'cas' ||

@@ -104,7 +104,7 @@ export const revisions: Checker = ruleChecker({
   name: 'revisions',
   promise: 'every change has its own revision, and revisions grow with time over all keys',
   view: viewOf,
-  takes: 'two answers with a revision, one of them to a write or to a read of all keys',
+  takes: 'two results with a revision, one of them of a write or of a read of all keys',
   couldFail: ({ dated, writes, reads }) => dated.length > 1 && writes.length + reads.length > 0,
   rules: [noneTwice, writesGoUp, readsGoUp],
   counts: ({ writes, reads }) => ({ 'writes with a revision': writes.length, reads: reads.length }),

@@ -88,7 +88,7 @@ const noneRejectedWith: Rule<RightsHistory> = ({ rights, rejected }) => {
     const [first] = allowed;
     if (first === undefined || allowed.some((one) => missing(one, needs) !== undefined)) continue;
     const message =
-      `${describeOperation(operation)} was refused, though ${user} had all rights it needs: ` +
+      `${describeOperation(operation)} was rejected, though ${user} had all permissions: ` +
       describeOperation(first.source);
     return { message, operations: [first.source, operation] };
   }
@@ -97,7 +97,7 @@ const noneRejectedWith: Rule<RightsHistory> = ({ rights, rejected }) => {
 
 export const rights: Checker = ruleChecker({
   name: 'rights',
-  promise: 'nothing is accepted without the right to it, and nothing refused with it',
+  promise: 'nothing is accepted without permission, and nothing rejected with it',
   view: viewOf,
   takes: 'a call of a user behind a change of rights',
   couldFail: ({ rights: { known }, accepted, rejected }) =>

@@ -92,7 +92,7 @@ const rejectedForOthers: Rule<SetHistory> = ({ adds }) => {
       if (!isRejected(rejected)) continue;
       if (others.some((other) => other.call <= rejected.return!)) continue;
       const message =
-        `${describeOperation(rejected)} was refused because ${element} exists, though no other ` +
+        `${describeOperation(rejected)} was rejected because ${element} exists, though no other ` +
         'call added it: its own first attempt did, and was not recognised';
       return contradiction(message, rejected);
     }
@@ -197,7 +197,7 @@ export const set: Checker = ruleChecker({
     const parts = [...byKey(relevant)].map(([key, part]) => [key, viewOf(part)] as const);
     return { parts: new Map(parts) };
   },
-  takes: 'an answered read, or an add that was refused because the element exists',
+  takes: 'a completed read, or an add that was rejected because the element exists',
   couldFail: ({ parts }) =>
     [...parts.values()].some(
       ({ reads, adds }) => reads.length > 0 || [...adds.values()].flat().some(isRejected),

@@ -63,7 +63,7 @@ function effectOf(circumstance: Circumstance): string {
     case 'version':
       return (
         'has another effect in the newer code, ' +
-        `though version ${circumstance.earlier} is in force`
+        `though version ${circumstance.earlier} is active`
       );
     case 'restore':
       return 'has another effect on a node that was restored from a snapshot';

@@ -165,7 +165,7 @@ function applied(machine: StateMachine, { command, context }: AppliedCommand): U
     const result: unknown = machine.apply(command, context);
     return isBytes(result) ? Uint8Array.from(result) : Buffer.from(`no bytes: ${typeof result}`);
   } catch (error) {
-    return Buffer.from(JSON.stringify(`refused: ${messageOf(error)}`));
+    return Buffer.from(JSON.stringify(`rejected: ${messageOf(error)}`));
   }
 }
 

@@ -50,7 +50,7 @@ export async function explore(
   const megabytes = Math.ceil((limits.bytes / MEGABYTE) * HEAP_FACTOR) + BASE_MEGABYTES;
   const exploration = { sources: await sourcesWith(mutant), setting, task: limits };
   const response = await ask(exploration, megabytes, signal, onProgress);
-  if (response.type !== 'explored') throw new ExplorerDied(`it answered with ${response.type}`);
+  if (response.type !== 'explored') throw new ExplorerDied(`it responded with ${response.type}`);
   return response;
 }
 
@@ -64,7 +64,7 @@ export async function repeat(
 ): Promise<readonly TraceLine[]> {
   const exploration = { sources: await sourcesWith(mutant), setting, task: path };
   const response = await ask(exploration, BASE_MEGABYTES);
-  if (response.type !== 'repeated') throw new ExplorerDied(`it answered with ${response.type}`);
+  if (response.type !== 'repeated') throw new ExplorerDied(`it responded with ${response.type}`);
   return response.story;
 }
 

@@ -14,7 +14,7 @@ const ONE_TIMEOUT = packed(settingOf({ timeouts: 1 }).budget);
 const ONE_TICK = packed(settingOf({ ticks: 1 }).budget);
 /** The most messages that may follow one timeout. More count as an endless exchange. */
 const MAX_MESSAGES = 500;
-const ENDLESS = 'the nodes answer each other without end, though nothing goes wrong any more';
+const ENDLESS = 'the nodes respond to each other without end, though nothing goes wrong any more';
 /** The number of timeouts per node within which the cluster must make progress. */
 const ROUNDS = 6;
 
@@ -138,6 +138,6 @@ function isDone(
 function faultText(leader: NodeView | undefined): string {
   if (leader === undefined) return 'no leader emerges, though nothing goes wrong any more';
   const lacking =
-    leader.openReads > 0 ? 'a read is not answered' : 'its log is not committed everywhere';
+    leader.openReads > 0 ? 'a read does not complete' : 'its log is not committed everywhere';
   return `${leader.id} leads, but ${lacking}, though nothing goes wrong any more`;
 }

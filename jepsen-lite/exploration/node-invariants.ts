@@ -44,7 +44,7 @@ export function checkDurable({ id, durable, terms, disk }: NodeView): void {
 /** Checks that the active membership is the newest one on disk, unless a write is pending. */
 export function checkMembership({ id, membership, storedMembership, writes }: NodeView): void {
   const isSame = writes > 0 || sameMembership(membership, storedMembership);
-  hold(isSame, 'membership-log', () => `${id} has a membership in force that is not in its log`);
+  hold(isSame, 'membership-log', () => `${id} has an active membership that is not in its log`);
 }
 
 /**

@@ -49,14 +49,14 @@ export class Trial {
   /** @throws TrialOver when the process dies, or takes longer than `limitMs` */
   async run(seed: number, limitMs: number): Promise<RunReport> {
     const response = await this.#ask({ type: 'run', seed }, limitMs);
-    if (response.type !== 'ran') throw new TrialOver(`it answered with ${response.type}`);
+    if (response.type !== 'ran') throw new TrialOver(`it responded with ${response.type}`);
     return response;
   }
 
   /** Shrinks the last run, which had a violation. @throws TrialOver */
   async shrink(forMs: number, limitMs: number): Promise<ShrinkReport> {
     const response = await this.#ask({ type: 'shrink', forMs }, limitMs);
-    if (response.type !== 'shrunk') throw new TrialOver(`it answered with ${response.type}`);
+    if (response.type !== 'shrunk') throw new TrialOver(`it responded with ${response.type}`);
     return response;
   }
 
@@ -76,7 +76,7 @@ export class Trial {
       const outcome = await Promise.race([responded, died]);
       if (outcome === undefined) {
         const why = this.#lastWords();
-        throw new TrialOver(why === '' ? `no answer within ${limitMs} ms` : why);
+        throw new TrialOver(why === '' ? `no response within ${limitMs} ms` : why);
       }
       return (outcome as [FromTrial])[0];
     } finally {

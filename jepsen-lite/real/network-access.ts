@@ -91,7 +91,7 @@ export class NetworkAccess implements NodeAccess {
       if (old === undefined) continue;
       return {
         type: 'open',
-        why: `the newer version of ${old.name} is not in force: ${old.waitsFor}`,
+        why: `the newer version of ${old.name} is not active: ${old.waitsFor}`,
       };
     }
     return { type: 'equal' };

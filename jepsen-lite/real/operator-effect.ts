@@ -35,6 +35,6 @@ export async function effectOf(
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     if (error.outcome === 'unknown') return { targets, note: 'its outcome is not known' };
-    return nothing(`the cluster refused it: ${error.code}`);
+    return nothing(`the cluster rejected it: ${error.code}`);
   }
 }

@@ -125,7 +125,7 @@ export class Acknowledgements {
 
   #checkCount(node: string, { inLog, calls, rejected }: Proposal): void {
     if (inLog <= calls - rejected) return;
-    const asked = `it was proposed ${calls} times, ${rejected} of them refused`;
+    const asked = `it was proposed ${calls} times, ${rejected} of them rejected`;
     const text = `a command stands ${inLog} times in the log, but ${asked}`;
     this.#violations.report('exactly-once', text, [node]);
   }

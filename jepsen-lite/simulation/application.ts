@@ -111,7 +111,7 @@ const ANY_LOCK = { type: 'locks', start: '', end: undefined, limit: 1 } as const
  */
 class WatchedRegistry extends RegistryStateMachine {
   override query(request: Uint8Array, login?: number): Uint8Array {
-    invariant(this.view.isWhole, 'no query is answered from the middle of a command');
+    invariant(this.view.isWhole, 'no query is served from the middle of a command');
     return super.query(request, login);
   }
 

@@ -23,7 +23,7 @@ function describe(message: PeerMessage): string {
   if (message.type === 'appendResponse') {
     const { result } = message;
     if (result.type === 'accepted') return `${term}, holds ${result.matchIndex}`;
-    return `${term}, refused, try ${result.hintIndex}`;
+    return `${term}, rejected, try ${result.hintIndex}`;
   }
   return 'granted' in message ? `${term}, ${message.granted ? 'granted' : 'refused'}` : term;
 }

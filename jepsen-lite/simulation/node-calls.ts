@@ -162,7 +162,7 @@ export class NodeCalls {
         settle({ type: 'error', error });
       };
       const cancel = this.#incarnation.setTimer(timeoutMs, () =>
-        fail(`no answer of ${id}`, outcome),
+        fail(`no response from ${id}`, outcome),
       );
       world.after(network.latencyMs(random), () => {
         const node = hosts.get(id)?.node;

@@ -180,7 +180,7 @@ export class PeerLink implements Link {
     }
     const own = this.#owner.identity(this.id) ?? this.#handlers.identity(this.id);
     const isCut = this.#network.stops(own.id, target.id) || this.#network.stops(target.id, own.id);
-    if (isCut || target.incarnation.standsStill) return 'no answer';
+    if (isCut || target.incarnation.standsStill) return 'no response';
     const untrusted = this.#checkCertificates(target, peer, own);
     if (untrusted !== undefined) return untrusted;
     const theirView = { own: peer, peer: own, expected: undefined };

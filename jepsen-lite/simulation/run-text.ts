@@ -18,7 +18,7 @@ export function outcomeLine(record: RunRecord): string {
   const { violation, results, seed, workload } = record;
   const run = `seed ${seed}, ${workload.name}`;
   if (violation !== undefined && outcomeOf(record) === 'unknown') {
-    return `${run}: could not be judged: ${violation.message}`;
+    return `${run}: could not be checked: ${violation.message}`;
   }
   if (violation !== undefined) {
     return `${run}: violation of ${violation.check}: ${violation.message}`;

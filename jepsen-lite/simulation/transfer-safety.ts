@@ -95,7 +95,7 @@ export class TransferSafety {
       // An empty log means that the disk was replaced, which the leader does not know yet.
       if (held === 0 || held >= view.lastIndex) return;
       if (term <= (this.#wentBack.get(to) ?? -1)) return;
-      const text = `${from} told ${to} to take over, which holds entries up to ${held}`;
+      const text = `${from} asked ${to} to take over, which holds entries up to ${held}`;
       this.#report(`${text} of ${view.lastIndex}`, [from, to]);
       return;
     }

@@ -37,7 +37,7 @@ function watchCommands(
       mistakes.add(
         'apply-throws',
         `apply threw, so entry ${context.index} had no effect: ${text}; ` +
-          'to refuse a command, return a result that says so',
+          'to reject a command, return a result that says so',
       );
       throw error;
     } finally {

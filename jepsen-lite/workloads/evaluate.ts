@@ -60,7 +60,7 @@ function withoutHistory({
       ? 'your check got an empty history: make the calls through invoke'
       : 'no client made a call, so nothing was shown';
   const verdict: Verdict = { type: 'unknown', why, provesNothing: true };
-  return [{ checker: 'history', promise: 'there is something to judge', verdict }];
+  return [{ checker: 'history', promise: 'there is something to check', verdict }];
 }
 
 /** Reverses the verdict of a checker that must find a violation. */

@@ -49,7 +49,7 @@ test('[CHECK-440] whatever is accepted without its right is found', () => {
 
 test('[CHECK-440] a rejection in spite of all rights is found', () => {
   const rejected = done(1, 'put', [2, 3], { key: 'a', value: WRITE, ...denied });
-  assertFound([given, rejected], 'was refused, though ada had all rights it needs');
+  assertFound([given, rejected], 'was rejected, though ada had all permissions');
 });
 
 test('[CHECK-440] what crosses a change of rights may be accepted or rejected', () => {

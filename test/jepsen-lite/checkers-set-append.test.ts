@@ -75,7 +75,7 @@ test('[CHECK-4] a set: an add is rejected, though no other call added the elemen
   assertIllegal(
     set,
     [rejected, done(1, 'read', [10, 11], { output: [1] })],
-    'add 1 by process 0 (0.000 ms to 9.000 ms: false) was refused because 1 exists, though ' +
+    'add 1 by process 0 (0.000 ms to 9.000 ms: false) was rejected because 1 exists, though ' +
       'no other call added it: its own first attempt did, and was not recognised',
   );
   const lost = open(2, 'add', 9, { value: 1 });

@@ -277,7 +277,7 @@ test('[CHECK-411] what was read of a transaction shows that it happened', () => 
 
 test('[CHECK-411] values written twice, and histories without reads, prove nothing', () => {
   const twice = transactions.check([txn([['w', 'x', 1]]), txn([['w', 'x', 1]])]);
-  const why = 'T1 and T2 both write 1 to x, so reads do not tell whose it is';
+  const why = 'T1 and T2 both write 1 to x, so reads do not show whose it is';
   assert.deepEqual(twice, { type: 'unknown', why });
   assert.equal(transactions.check([txn([['w', 'x', 1]])]).type, 'unknown');
   assert.equal(transactions.check([txnOf('w x null'), txnOf('r x null')]).type, 'unknown');

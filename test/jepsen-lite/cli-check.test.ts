@@ -76,7 +76,7 @@ test('[KIT-305] check draws a history, with the lines of its contradiction', asy
   const written = page.takeWritten();
   for (const text of ['Clients', 'violation']) assert.ok(written.includes(text), written.join());
   page.press('v');
-  assert.match(page.element('chosen').textContent, /called get k answered null at 0\.0\d+ s, took/);
+  assert.match(page.element('chosen').textContent, /called get k returned null at 0\.0\d+ s, took/);
 });
 
 test('[KIT-305] times that are no nanoseconds are shown as they are', async () => {
@@ -84,7 +84,7 @@ test('[KIT-305] times that are no nanoseconds are shown as they are', async () =
   assert.match(html, /line 1: get k by process 2 \(20 to 30: nothing\)/);
   const page = new FakePage(html);
   page.press('v');
-  assert.match(page.element('chosen').textContent, /called get k answered null at 20, took 10 /);
+  assert.match(page.element('chosen').textContent, /called get k returned null at 20, took 10 /);
 });
 
 test('[CHECK-410] check checks a history.edn, and names its lines', async () => {
@@ -154,7 +154,7 @@ test('[KIT-1] check exits with 3 if it reached no verdict', async () => {
 test('[KIT-1] check exits with 3 for a history without reads, which proves nothing', async () => {
   const file = historyFile('acts', put);
   const { code, stdout } = await runJepsenLite('check', file, '--model', 'register');
-  assert.match(stdout, /^register: unknown: nothing in the history .*: it needs an answered get/);
+  assert.match(stdout, /^register: unknown: nothing in the history .*: it needs a completed get/);
   assert.equal(code, 3);
 });
 

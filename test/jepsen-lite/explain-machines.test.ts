@@ -85,7 +85,7 @@ test('[KIT-443] with earlier, a rule that does not ask for the version is found'
     apply: (state, by: number) => (state.sum += 2 * by),
   });
   const { summary } = await run(sums, { earlier: { machines: { sums: first } } });
-  assert.match(summary, /has another effect in the newer code, though version 1 is in force/);
+  assert.match(summary, /has another effect in the newer code, though version 1 is active/);
 });
 
 const migrating = (step: () => void): Machine =>

@@ -67,7 +67,7 @@ const CAUSES: readonly (readonly [name: string, ...lines: readonly RegExp[]])[] 
   ['map-order', /restored from a snapshot\.$/m, /^result: "j\d" on a node that applied all/m],
   [
     'version',
-    /"by":[12]\}, has another effect in the newer code, though version 1 is in force\.$/m,
+    /"by":[12]\}, has another effect in the newer code, though version 1 is active\.$/m,
     /^result: "too little" by the newer code, "added" by the earlier$/m,
     /context\.version >= 2/,
   ],

@@ -72,7 +72,7 @@ const OUTCOMES = [
   [() => Promise.resolve(), { targets: ['a', 'b'], note: undefined }],
   [
     () => Promise.reject(new HoldfastError('no-leader', 'no node leads')),
-    nothing('the cluster refused it: no-leader'),
+    nothing('the cluster rejected it: no-leader'),
   ],
   [
     () => Promise.reject(new HoldfastError('timeout', 'no answer', { outcome: 'unknown' })),

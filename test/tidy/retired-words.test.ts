@@ -84,12 +84,19 @@ const KEPT_STRINGS: Readonly<Record<string, RegExp>> = {
   'src/registry/store/dedup-window.ts': /^unacknowledged answers /,
   // The mark of a stored record.
   'src/node/bootstrap/bootstrap-agreement.ts': /^founding $/,
+  // The usual text of `ECONNREFUSED`.
+  'jepsen-lite/replicas/fleet.ts': /^connection refused$/,
+  'jepsen-lite/simulation/client-connection.ts': /^connection refused$/,
+  // Compiled code that planted bugs patch, with tags in it.
+  'jepsen-lite/mutants/election-mutants.ts': /type: 'refused'/,
+  'jepsen-lite/mutants/registry-mutants.ts': /verdict.type === 'answered'/,
+  'jepsen-lite/mutants/repeat-mutants.ts': /verdict.type === 'answered'/,
 };
 
 /** Returns the strings that users may read. One without a space is a tag, a code or a name. */
 function messages(): Text[] {
   return files
-    .filter(({ path }) => /^(src|adapters|examples)\//.test(path))
+    .filter(({ path }) => /^(src|adapters|examples|jepsen-lite|bench)\//.test(path))
     .flatMap(({ path, text }) => stringsIn(text).map((one) => ({ path, text: one })))
     .filter(({ path, text }) => text.includes(' ') && KEPT_STRINGS[path]?.test(text) !== true);
 }

@@ -74,7 +74,7 @@ function collectWrites(by: Transaction, keys: Map<string, KeyHistory>): string |
     const other = history.writes.get(idOf(value));
     if (other !== undefined) {
       const both = `${other.by.name} and ${by.name} both write ${JSON.stringify(value)} to ${key}`;
-      return `${both}, so reads do not tell whose it is`;
+      return `${both}, so reads do not show whose it is`;
     }
     const [first] = history.writes.values();
     if (first !== undefined && first.isAppend !== isAppend) {
@@ -82,7 +82,7 @@ function collectWrites(by: Transaction, keys: Map<string, KeyHistory>): string |
       return `${appends.name} appends to ${key}, but ${writes.name} writes it as a register`;
     }
     if (!isAppend && value === null) {
-      return `${by.name} writes null to ${key}, which reads cannot tell from no value`;
+      return `${by.name} writes null to ${key}, which reads cannot distinguish from no value`;
     }
     const previous = last.get(key);
     const write = { by, key, value, isAppend, isReplaced: false, previous };

@@ -68,7 +68,7 @@ function check(history: readonly Operation[], options: CheckOptions): Verdict {
     return { type: 'illegal', ...first, ...(further.length > 0 && { further }) };
   }
   const reads = [...keys.values()].reduce((sum, key) => sum + key.reads.length, 0);
-  if (reads === 0) return provesNothing('an answered read of what others may write');
+  if (reads === 0) return provesNothing('a completed read of what others may write');
   const checked = { transactions: all.length, reads };
   const chains = openChains(facts, findings.level);
   if (chains.length === 0) return { type: 'ok', how: 'rules', checked };

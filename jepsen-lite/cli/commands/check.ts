@@ -225,7 +225,7 @@ function outcomeOfVerdict({ type }: Verdict): Outcome {
 
 const WAYS: Readonly<Record<string, string>> = {
   rules: 'no rule is broken',
-  witness: 'the order that the history tells explains it',
+  witness: 'the order that the history gives explains it',
   search: 'an order that explains it was found',
 };
 

@@ -204,7 +204,7 @@ static void journal_synced_write(const char *path) {
 }
 
 #define ON_WRITE(name, parameters, arguments, line)                                        \
-  static ssize_t name##_told parameters {                                                  \
+  static ssize_t name##_seen parameters {                                                  \
     char path[PATH_MAX];                                                                   \
     path_of(fd, path);                                                                     \
     JOURNALLED(ssize_t, REAL(name) arguments, line);                                       \
@@ -213,7 +213,7 @@ static void journal_synced_write(const char *path) {
     char path[PATH_MAX];                                                                   \
     if (!path_of(fd, path)) return REAL(name) arguments;                                   \
     FAIL_IF_TROUBLED(0);                                                                   \
-    ssize_t result = name##_told arguments;                                                \
+    ssize_t result = name##_seen arguments;                                                \
     if (result < 0 || !syncs_writes(fd)) return result;                                    \
     FAIL_IF_TROUBLED(1);                                                                   \
     if (has_journal()) journal_synced_write(path);                                         \
@@ -293,7 +293,7 @@ ON_FOPEN(fopen64)
 #define WRITTEN(call) (call == n && fflush(stream) == 0 ? (ssize_t)n : -1)
 
 #define ON_FWRITE(name)                                                                    \
-  static ssize_t name##_told(const void *b, size_t size, size_t n, FILE *stream,           \
+  static ssize_t name##_seen(const void *b, size_t size, size_t n, FILE *stream,           \
                              const char *path) {                                           \
     FAIL_IF_TROUBLED(0);                                                                   \
     JOURNALLED(ssize_t, WRITTEN(REAL(name)(b, size, n, stream)),                           \
@@ -302,7 +302,7 @@ ON_FOPEN(fopen64)
   size_t name(const void *b, size_t size, size_t n, FILE *stream) {                        \
     char path[PATH_MAX];                                                                   \
     if (!path_of(fileno(stream), path)) return REAL(name)(b, size, n, stream);             \
-    ssize_t written = name##_told(b, size, n, stream, path);                               \
+    ssize_t written = name##_seen(b, size, n, stream, path);                               \
     return written < 0 ? 0 : written;                                                      \
   }
 

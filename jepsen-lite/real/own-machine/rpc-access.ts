@@ -91,7 +91,7 @@ export class RpcAccess implements NodeAccess {
     if (problem !== undefined) return { type: 'open', why: `${problem.id}: ${problem.problem}` };
     const waitsFor = (await this.status(ids[0]!))?.machine?.waitsFor;
     if (waitsFor === undefined || !isUpgraded()) return { type: 'equal' };
-    return { type: 'open', why: `the newer version is not in force: ${waitsFor}` };
+    return { type: 'open', why: `the newer version is not active: ${waitsFor}` };
   }
 
   async close(): Promise<void> {}

@@ -56,7 +56,7 @@ export class RpcClient {
         else reject(new HoldfastError(error.code, error.message, { outcome: error.outcome }));
       };
       const lose = (): void => {
-        const error = { code: 'connection-lost', message: `no answer of ${id}` } as const;
+        const error = { code: 'connection-lost', message: `no response from ${id}` } as const;
         settle({ error: { ...error, outcome: isThere ? outcome : 'not-applied' } });
       };
       const timer = setTimeout(lose, isThere ? timeoutMs : AWAY_MS);

@@ -119,7 +119,7 @@ export function operationRows(run: Run, i: number): [name: string, value: string
   const { process, f, key, value, output, type, error, revision, node } = run.record.history[i]!;
   const rows: [string, string][] = [['called', `${f}${key === undefined ? '' : ` ${key}`}`]];
   if (value !== undefined && value !== null) rows.push(['with', valueText(value, 200)]);
-  if (type === 'ok') rows.push(['answered', valueText(output ?? null, 200)]);
+  if (type === 'ok') rows.push(['returned', valueText(output ?? null, 200)]);
   else rows.push(['ended', type === 'fail' ? 'failed: it had no effect' : 'outcome unknown']);
   if (error !== undefined) rows.push(['error', error]);
   const tookMs = run.returnMs[i]! - run.callMs[i]!;
