@@ -205,7 +205,7 @@ test('[BACKUP-11] a rejected restore does not open the store', async () => {
     ],
     [{ peers: { a: 'nowhere' } }, 'invalid-argument', /peers.a: an address must be host:port/],
     [{ bumpRevision: 0 }, 'invalid-argument', /bumpRevision must be at least 1/],
-    [{ bumpRevision: 2 ** 53 - 1 }, 'invalid-argument', /above 2\^53 - 1/],
+    [{ bumpRevision: 2 ** 53 - 1 }, 'invalid-argument', /exceeds 2\^53 - 1/],
   ];
   for (const [overrides, code, message] of rejected) {
     const options = { file, store, id: 'a', peers, ...overrides };

@@ -18,7 +18,7 @@ test('[ETCD-101] a node reports a version that kubeadm accepts, or a chosen one'
   assert.deepEqual(await versions(newer()), ['3.6.5', '3.6.5', '3.6.0']);
   for (const etcdVersion of ['3.6', 'v3.6.5', '2.3.8', '3.06.1', '']) {
     const options = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore(), etcdVersion };
-    await assert.rejects(Holdfast.start(options), /etcdVersion: .* three numbers/);
+    await assert.rejects(Holdfast.start(options), /etcdVersion: give a full version of etcd 3/);
   }
 });
 

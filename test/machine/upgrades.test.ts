@@ -120,7 +120,7 @@ test('[SM-114] a machine, then its next version, come once all members have had 
       await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs * Number(name !== names[2]));
     }
     await upgrade.cluster.world.run(SETTINGS.levelDelayMs / 2);
-    assert.match(JSON.stringify(upgrade.statusOf('orders')), /raised automatically once all/);
+    assert.match(JSON.stringify(upgrade.statusOf('orders')), /rises automatically once all/);
     await upgrade.active('orders', version);
     await upgrade.cluster.world.run(100);
     const reported = upgrade.cluster.world.lines.filter((line) =>
