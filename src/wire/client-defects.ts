@@ -19,7 +19,7 @@ export function clientDefects(given: TlsInput): string[] {
     ...expired,
     own && !permitsRole(own, 'client') && 'tls.cert lacks the extended key usage clientAuth',
     issuer &&
-      `the chain of tls.cert ends at the issuer (${issuer}), which is not in tls.ca: append any ` +
+      `tls.cert chains to the issuer (${issuer}), which is not in tls.ca: append any ` +
         'intermediate CA',
   ].filter((line): line is string => typeof line === 'string' && line !== '');
 }

@@ -250,7 +250,7 @@ test('[CONF-8] config --check prints the warnings of a start about certificates'
   ]);
   const { code, stderr } = await config([...OWN, ...tls, '--check']);
   assert.equal(code, 0);
-  assert.match(stderr, /^warning: tls.cert \('.+stranger.pem'\) leads to /);
+  assert.match(stderr, /^warning: tls.cert \('.+stranger.pem'\) chains to the issuer /);
 });
 
 test('[CONF-9] serve takes the limits that a new cluster begins with', async () => {

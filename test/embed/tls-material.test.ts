@@ -250,10 +250,10 @@ const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[
   [texts(await issue({ curve: 'secp256k1' })), /not finish a handshake.*secp256k1/, false],
   [texts(expired), /tls.cert expired on /, false],
   [texts(orphan), /tls.cert depends on the CA \(CN=old\), which expired/, false],
-  [{ cert: leafOf(own) }, /tls.cert ends at the issuer \(CN=team\), which is not in tls.ca/, false],
+  [{ cert: leafOf(own) }, /tls.cert chains to the issuer \(CN=team\), which is not in tls.ca/, false],
   [
     { ca: otherRoot.cert },
-    /tls.cert ends at the issuer \(CN=root\), which is not in tls.ca/,
+    /tls.cert chains to the issuer \(CN=root\), which is not in tls.ca/,
     false,
   ],
   [{ ca: root.cert + team.cert.slice(0, 200) }, /tls.ca is truncated .* certificate 2/, false],
@@ -299,7 +299,7 @@ test('[NET-903] a start that could only wait for ever is rejected', async () => 
   const replica = { discover: [a, b], create: true, store: new MemoryLogStore() };
   await assert.rejects(Holdfast.start({ ...replica, tls }), /tls.cert expired on /);
   const unlinked = { ...good, cert: leafOf(own) };
-  assert.throws(() => Holdfast.check({ ...replica, tls: unlinked }), /leads to \(CN=team\)/);
+  assert.throws(() => Holdfast.check({ ...replica, tls: unlinked }), /chains to the issuer \(CN=team\)/);
 });
 
 test('[NET-902] a damaged CA that the start has tolerated does not block renewals', async () => {
@@ -326,7 +326,7 @@ test('[NET-902] a renewal keeps its intermediate CA where only clients know the 
   for (const ca of [{}, { ca: otherRoot.cert }]) {
     await using node = await start({ ...texts(own), ...ca });
     const unlinked = { key: own.key, cert: leafOf(own) };
-    assert.throws(() => node.renewCertificates(unlinked), /leads to \(CN=team\)/);
+    assert.throws(() => node.renewCertificates(unlinked), /chains to the issuer \(CN=team\)/);
     for (const next of [texts(outsider), direct]) node.renewCertificates(next);
   }
 });

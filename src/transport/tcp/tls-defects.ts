@@ -84,7 +84,7 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
       const remedy = 'append any intermediate CA to the certificate, or trust the issuer';
       defects.set(
         'issuer',
-        `the chain of tls.cert ends at the issuer (${issuer}), which is not in ${trusted}: ` +
+        `tls.cert chains to the issuer (${issuer}), which is not in ${trusted}: ` +
           `${remedy}`,
       );
     }
