@@ -65,9 +65,7 @@ export async function readStoredMember(
   const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
   if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {
     const remedy = 'empty it, and give the backup to all replicas as the option `restore`';
-    const text =
-      'this store holds a restored backup, which only a node with `peers` can start on: ' +
-      `${remedy}`;
+    const text = `this store holds a restored backup for a node with \`peers\`: ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
   }
   if (!isBlank(recovered)) await store.empty();

@@ -77,7 +77,11 @@ test('[CLI-31] a command without the right certificate fails at once, with a rea
   await rejected(1, /wrong-certificate.*your certificate is missing.*--tls-cert/, ...at, ...CA);
   const outsider = [...at, ...CA, ...pair('stranger')];
   await rejected(1, /wrong-certificate.*your certificate is not trusted/, ...outsider);
-  await rejected(1, /tls.cert \('.*stranger.pem'\) chains to the issuer .* not in tls.ca \('/, ...outsider);
+  await rejected(
+    1,
+    /tls.cert \('.*stranger.pem'\) chains to the issuer .* not in tls.ca \('/,
+    ...outsider,
+  );
   const distrusting = [...at, '--tls-ca', `${FIXTURES}/stranger-ca.pem`, ...PAIR];
   await rejected(1, /wrong-certificate.*its certificate is not trusted.*--tls-ca/, ...distrusting);
   const plain = ['get', 'k', '--endpoints', endpoints, '--timeout', '1s'];

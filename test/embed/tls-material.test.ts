@@ -250,7 +250,11 @@ const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[
   [texts(await issue({ curve: 'secp256k1' })), /not finish a handshake.*secp256k1/, false],
   [texts(expired), /tls.cert expired on /, false],
   [texts(orphan), /tls.cert depends on the CA \(CN=old\), which expired/, false],
-  [{ cert: leafOf(own) }, /tls.cert chains to the issuer \(CN=team\), which is not in tls.ca/, false],
+  [
+    { cert: leafOf(own) },
+    /tls.cert chains to the issuer \(CN=team\), which is not in tls.ca/,
+    false,
+  ],
   [
     { ca: otherRoot.cert },
     /tls.cert chains to the issuer \(CN=root\), which is not in tls.ca/,
@@ -299,7 +303,10 @@ test('[NET-903] a start that could only wait for ever is rejected', async () => 
   const replica = { discover: [a, b], create: true, store: new MemoryLogStore() };
   await assert.rejects(Holdfast.start({ ...replica, tls }), /tls.cert expired on /);
   const unlinked = { ...good, cert: leafOf(own) };
-  assert.throws(() => Holdfast.check({ ...replica, tls: unlinked }), /chains to the issuer \(CN=team\)/);
+  assert.throws(
+    () => Holdfast.check({ ...replica, tls: unlinked }),
+    /chains to the issuer \(CN=team\)/,
+  );
 });
 
 test('[NET-902] a damaged CA that the start has tolerated does not block renewals', async () => {

@@ -88,7 +88,10 @@ test('[TREE-1] malformed bytes of hash trees are rejected', () => {
   }
   const path = encodeQuery({ type: 'treeHash', path: ['', ''] });
   // Three empty names, where at most two are allowed.
-  assert.throws(() => decodeQuery(Uint8Array.of(path[0]!, path[1]!, 3, 0, 0, 0)), /path of length 3/);
+  assert.throws(
+    () => decodeQuery(Uint8Array.of(path[0]!, path[1]!, 3, 0, 0, 0)),
+    /path of length 3/,
+  );
   const response = encodeQueryResponse(resultOf({ type: 'not_built' }));
   response[response.indexOf(1, 3)] = 9; // the state's number
   assert.throws(() => decodeQueryResponse(response), MalformedBytesError);

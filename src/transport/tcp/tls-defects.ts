@@ -82,11 +82,8 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
     if (issuer !== undefined) {
       const trusted = ca === undefined ? "the system's CAs" : 'tls.ca';
       const remedy = 'append any intermediate CA to the certificate, or trust the issuer';
-      defects.set(
-        'issuer',
-        `tls.cert chains to the issuer (${issuer}), which is not in ${trusted}: ` +
-          `${remedy}`,
-      );
+      const text = `tls.cert chains to the issuer (${issuer}), which is not in ${trusted}`;
+      defects.set('issuer', `${text}: ${remedy}`);
     }
   }
   const isExplained = defects.size > 0;
