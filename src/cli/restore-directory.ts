@@ -27,6 +27,8 @@ export interface RestoreFlags {
   readonly bumpRevision?: string;
   readonly cluster?: string;
   readonly passwords?: string;
+  /** Whether the backup lacks the cluster's real name, which the node's start then gives. */
+  readonly isUnnamed?: boolean;
 }
 
 /**
@@ -51,10 +53,11 @@ export async function restoreInto(
       ? {}
       : { bumpRevision: numberOption('--bump-revision', bumpRevision) }),
   };
-  const { restoreBackup } = await import('../index.ts');
+  const { restoreBackup, restoreUnnamed } = await import('../embed/restore-backup.ts');
+  const restore = flags.isUnnamed === true ? restoreUnnamed : restoreBackup;
   const store = await storeIn(kind, data);
   const hadStore = storeKindsIn(data).length > 0;
-  const restored = await restoreBackup({ ...options, store }).catch(async (error: unknown) => {
+  const restored = await restore({ ...options, store }).catch(async (error: unknown) => {
     const code = error instanceof HoldfastError ? error.code : undefined;
     // These codes are also those of a backup that cannot be read.
     const mayBeOfStore = hadStore && (code === 'corrupt-data' || code === 'wrong-version');

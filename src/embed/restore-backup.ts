@@ -23,7 +23,10 @@ export interface RestoreOptions {
   readonly id: string;
   /** The initial members of the new cluster with their addresses, this node included. */
   readonly peers: Readonly<Record<string, string>>;
-  /** The name of the new cluster; by default that of the old one, or `holdfast` after etcd. */
+  /**
+   * The name of the new cluster; by default the name in the backup. That is `holdfast` for a
+   * snapshot of etcd, and after `backupStore` without `clusterName`.
+   */
   readonly clusterName?: string;
   /**
    * The new cluster's revisions and fencing tokens begin at least this much above those of the
@@ -140,9 +143,18 @@ export function restoreForReplica(options: RestoreOptions): Promise<RestoredBack
   return restore(options, 'bootstrap');
 }
 
+/**
+ * `restoreBackup` for the backup of a store, which does not record its cluster's name. Without
+ * `clusterName`, the new cluster takes the name that its node is started with.
+ */
+export function restoreUnnamed(options: RestoreOptions): Promise<RestoredBackup> {
+  return restore(options, 'restore', '');
+}
+
 async function restore(
   options: RestoreOptions,
   operation: NonNullable<SeedOptions['operation']>,
+  defaultName?: string,
 ): Promise<RestoredBackup> {
   checkKnownOptions('restoreBackup', options, NAMES);
   const { file, store, passwords } = options;
@@ -163,7 +175,7 @@ async function restore(
   const seed: Seed = {
     digest: digestOf(index, ancestors, state.chunks()),
     ancestors,
-    clusterName: clusterName ?? source.clusterName,
+    clusterName: clusterName ?? defaultName ?? source.clusterName,
     id: id as NodeId,
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],

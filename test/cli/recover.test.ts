@@ -85,6 +85,22 @@ test("[CLI-130] a lone survivor's data becomes a new cluster, only on request", 
   assert.deepEqual(readFileSync(join(directory, 'b.rescued.hfb')), backup);
 });
 
+test('[CLI-130] without --cluster, the new cluster takes the name from its node', async () => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const start = async (id: string, ...flags: string[]): Promise<RunningCli> => {
+    const data = ['--data', await survivor(id, [1, 1], 'named')];
+    const peers = ['--peers', `${id}=${address}`];
+    const recovered = await runCli(['recover', ...data, ...peers, '--abandon', 'named', ...flags]);
+    assert.equal(recovered.code, 0, recovered.stderr);
+    return startCli(['serve', '--id', id, '--listen', address, ...data, '--cluster', 'prod']);
+  };
+  const node = await start('a');
+  await node.printed(/ serves/).finally(() => node.kill('SIGTERM'));
+  await node.result;
+  const misnamed = await start('b', '--cluster', 'staging');
+  assert.match((await misnamed.result).stderr, /configuration-mismatch.*'staging'/);
+});
+
 test('[CLI-130] a directory behind a symbolic link is recovered where it is', async () => {
   const link = join(directory, 'link');
   symlinkSync(await survivor('a', [1, 1], 'linked'), link);

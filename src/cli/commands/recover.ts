@@ -48,7 +48,10 @@ export function addRecoverCommand(program: Command): void {
       'id of the old cluster, as confirmation; without it nothing changes',
     )
     .option('--peers <list>', 'every node of the new cluster (default: this node alone)')
-    .option('--cluster <name>', 'name of the cluster; see serve', 'holdfast')
+    .option(
+      '--cluster <name>',
+      'name of the cluster (default: holdfast, or with --data the name that serve is given)',
+    )
     .option('--machines <file>', 'the state machines that the nodes were started with; see serve')
     .option('--skip-entry <tokens>', 'skip a log entry that cannot be applied; see serve')
     .option('--verbose', "print each entry's token for --skip-entry before the entry is applied")
@@ -66,7 +69,7 @@ on several machines, copy them to one, or compare what is printed on each.
 With --abandon the command creates a new cluster from that directory: with a new id, so that nodes
 of the old one cannot join, and without sessions and locks. The old directory is kept as
 DIRECTORY.before-recovery. Then start this node, and let the others join with empty directories.
-If the command is interrupted, repeat it.
+Afterwards give every node all members in --peers. If the command is interrupted, repeat it.
 
 On Windows, in a mount point, or if the parent cannot be written, the old store is kept inside, as
 holdfast.before-recovery. Without a writable parent, the backup is there too: holdfast.rescued.hfb.
@@ -106,6 +109,7 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
     printLine(`the old directory is ${kept}`);
     if (flags.peers === undefined) {
       printLine(`next, start ${survivor.node} without --peers, and let the others join it`);
+      printLine('then add --peers, or it would bootstrap a second cluster after losing its disk');
     }
   }
 }
@@ -228,7 +232,8 @@ async function replaceData(
     stillLocked();
     await rename(data, kept);
   };
-  if (isInPlace) await restoreInPlace(file, { id: node, peers, data, store }, stillLocked);
-  else await restoreAndReplace(file, { id: node, peers, data: shown, store }, moveAway);
+  const target = { id: node, peers, store, isUnnamed: flags.cluster === undefined };
+  if (isInPlace) await restoreInPlace(file, { ...target, data }, stillLocked);
+  else await restoreAndReplace(file, { ...target, data: shown }, moveAway);
   return kept;
 }

@@ -41,6 +41,7 @@ export interface Seed {
   readonly digest: string;
   /** The clusters that the state comes from; see `Lineage`. */
   readonly ancestors: readonly string[];
+  /** Empty if the name is unknown, as after a recovery. The node's start then gives it. */
   readonly clusterName: string;
   readonly id: NodeId;
   readonly peers: ReadonlyMap<NodeId, string>;
@@ -139,7 +140,7 @@ export function checkSeed(
 ): void {
   const meant = [
     ['the node', seed.id, options.id],
-    ['the cluster', `'${seed.clusterName}'`, `'${options.clusterName}'`],
+    ['the cluster', `'${seed.clusterName || options.clusterName}'`, `'${options.clusterName}'`],
     ['the peers', idsOf(seed.peers), idsOf(options.peers)],
   ] as const;
   for (const [what, restored, started] of meant) {
