@@ -84,7 +84,26 @@ export function missingIn(rows: readonly StatusRow[]): string[] {
       const name = id === undefined ? endpoint : memberAt(id, endpoint);
       return status !== undefined || isReported ? [] : [`${name} does not respond: ${error}`];
     });
-  return [...reported, ...silent];
+  return [...reported, ...silent, ...clusterConflictIn(rows)];
+}
+
+/**
+ * Returns a message if the nodes belong to different clusters, each of which may look healthy.
+ * Replicas report this themselves.
+ */
+export function clusterConflictIn(rows: readonly StatusRow[]): string[] {
+  const clusters = new Map<string, string[]>();
+  for (const { endpoint, status } of rows) {
+    if (status === undefined || status.clusterId === '' || status.replica !== undefined) continue;
+    const { id, clusterId } = status;
+    clusters.set(clusterId, [...(clusters.get(clusterId) ?? []), memberAt(id, endpoint)]);
+  }
+  if (clusters.size < 2) return [];
+  const groups = Array.from(clusters, ([id, nodes]) => `${nodes.join(', ')} in ${id}`);
+  return [
+    `the nodes belong to different clusters, which share no data or locks (${groups.join('; ')})` +
+      ': see docs/operators/runbooks/lost-nodes.md#a-lost-disk',
+  ];
 }
 
 /**

@@ -11,11 +11,12 @@ import { runCli, type CliResult } from './run-cli.ts';
 /** What a node reports to its nth connection, beyond being ready; undefined while it is down. */
 type Script = (count: number) => Partial<StatusReport> | undefined;
 
-/** Runs the command with the endpoint of `a`, which leads. */
+/** Runs the command with --all and the endpoint of `a`, which leads, or else with each endpoint. */
 async function waitFor(
   t: TestContext,
   wait: string,
   scripts: Record<string, Script>,
+  all = true,
 ): Promise<CliResult> {
   const ports = await freePorts(Object.keys(scripts).length);
   const members = Object.keys(scripts).map((id, at) => ({
@@ -38,7 +39,9 @@ async function waitFor(
     t.after(() => void server.close());
     await once(server.listen(ports[at], '127.0.0.1'), 'listening');
   }
-  return await runCli(['status', '--all', '--wait', wait, '--endpoints', members[0]!.address]);
+  const endpoints = members.map(({ address }) => address);
+  const scope = all ? ['--all', '--endpoints', endpoints[0]!] : ['--endpoints', endpoints.join()];
+  return await runCli(['status', '--wait', wait, ...scope]);
 }
 
 const MISSING = { missing: 'b at host:1 has not responded for 4 s' };
@@ -68,4 +71,15 @@ test('[CLI-570] a member that stays down is named by its id', async (t) => {
   const { code, stderr } = await waitFor(t, '50ms', { a: () => ({}), b: () => undefined });
   assert.equal(code, 1);
   assert.match(stderr, /not ready in time: b: /);
+});
+
+test('[CLI-570] a node of another cluster is reported, though it is ready', async (t) => {
+  const scripts = { a: () => ({}), b: () => ({ clusterId: 'other', leader: 'b' }) };
+  const conflict = /different clusters.*\(a at \S+ in c; b at \S+ in other\)/;
+  const members = await waitFor(t, '50ms', scripts);
+  assert.equal(members.code, 1);
+  assert.match(members.stderr, conflict);
+  const endpoints = await waitFor(t, '1m', scripts, false);
+  assert.equal(endpoints.code, 0);
+  assert.match(endpoints.stderr, conflict);
 });

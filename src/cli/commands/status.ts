@@ -8,8 +8,8 @@ import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { machineNote } from '../machine-notes.ts';
 import { printJson, printText, table } from '../output.ts';
-import { hasLeader, isReady, missingIn, readyRows, settledRows } from '../status-rows.ts';
-import type { StatusRow } from '../status-rows.ts';
+import { clusterConflictIn, hasLeader, isReady, missingIn } from '../status-rows.ts';
+import { readyRows, settledRows, type StatusRow } from '../status-rows.ts';
 
 interface StatusFlags {
   readonly all?: boolean;
@@ -248,7 +248,8 @@ export function addStatusCommand(program: Command): void {
       'after',
       `
 A cluster that has just started gets up to 3 s to elect its first leader. Exit code: 0 when the
-cluster works, 1 when no node knows a leader; with --all also 4 when a member is missing.
+cluster works, 1 when no node knows a leader; with --all also 4 when a member is missing, or
+belongs to another cluster. Without --all, nodes of different clusters cause a warning.
 
 A node is ready when it is eligible to lead and has applied all committed entries. Wait for that
 before you stop the next node. With --wait the exit code is 0 or 1.
@@ -266,6 +267,9 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
       if (options.format === 'json') printJson(statuses.map(statusJson));
       else printTable(statuses);
       checkAnyResponded(statuses);
+      for (const text of all ? [] : clusterConflictIn(statuses)) {
+        process.stderr.write(`warning: ${oneLine(text)}\n`);
+      }
       if (!hasLeader(statuses)) {
         throw rejected(
           'no-leader',
