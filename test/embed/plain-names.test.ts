@@ -14,6 +14,8 @@ test('[LOCK-230] session.lock excludes another session of the same client', asyn
   assert.equal(lock.session, one.id);
   await assert.rejects(other.lock('report', { try: true }), { code: 'locked' });
   await assert.rejects(other.lock('report', 5 as never), { code: 'invalid-argument' });
+  const foreign = { session: other } as never;
+  await assert.rejects(one.lock('other', foreign), { code: 'invalid-argument' });
   await one.close();
   assert.ok(lock.signal.aborted);
   assert.equal((await other.lock('report', { wait: '10s' })).session, other.id);

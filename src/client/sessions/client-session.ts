@@ -133,6 +133,11 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   async lock(name: Key, options: SessionLockOptions = {}): Promise<Lock> {
     knownOptions('lock', options);
+    const { session = this }: LockOptions = options;
+    if (session !== this && session !== this.id) {
+      const text = 'session.lock locks for its own session: omit the option `session`';
+      throw new HoldfastError('invalid-argument', text);
+    }
     return this.#lock(name, { ...options, session: this });
   }
 
