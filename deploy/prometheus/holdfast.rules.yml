@@ -98,7 +98,7 @@ groups:
           summary: 'The replicas of {{ $labels.job }} have found another cluster'
           description: >-
             The two clusters share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows
-            the cluster of each replica. Stop all replicas of one cluster, and delete their stores.
+            the cluster of each replica. Back up one cluster, stop all its replicas, and delete their stores.
 
       - alert: HoldfastFewVoters
         expr: max by (job) (holdfast_replicas{role="voter"}) < max by (job) (holdfast_replica_wanted_voters)

@@ -149,7 +149,7 @@ function wordsOf(error: unknown): string {
   if (!(error instanceof HoldfastError)) return messageOf(error);
   const parts = [`${error.code}: ${error.message}`];
   if (error.outcome === 'unknown') {
-    parts.push('the write may have been applied: check before you retry');
+    parts.push('the write may have been applied, or may still be: retry only if it is idempotent');
   }
   const advice = adviceFor(error);
   // Do not repeat the advice if the client library's message already ends with it.

@@ -14,7 +14,8 @@ export function corruptDataError(
   const location = index === undefined ? record : `${record} ${index}`;
   return new HoldfastError(
     'corrupt-data',
-    `the stored ${location} is damaged (${found}); let this node rejoin with an empty store`,
+    `the stored ${location} is damaged (${found}); let this node rejoin with an empty store, ` +
+      'and its peers or --join',
     { cause: details },
   );
 }

@@ -11,6 +11,8 @@ import { writeOut } from '../output.ts';
 
 const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv', 'spreadsheet'];
 
+const OMITTED = '; for jobs, maps, tables, state machines and users, use `holdfast snapshot save`';
+
 /** At cluster level 1, keys of this form are lock queue entries, which `import` cannot put. */
 const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;
 
@@ -65,7 +67,10 @@ export function addExportCommand(program: Command): void {
       'after',
       `
 jsonl and csv are lossless: they have the exact bytes of keys and values, and each key's remaining
-TTL. tsv has only the text of keys and values. Sessions and locks are not exported.
+TTL. tsv has only the text of keys and values.
+
+Only keys are exported: no jobs, maps, tables, state machines, users, sessions or locks. Use
+\`holdfast snapshot save\` for a backup.
 
 spreadsheet is CSV in which no cell becomes a formula: text such as =1+1 gets a leading apostrophe.
 Use it only to view the data: \`import\` does not remove the apostrophes.
@@ -81,7 +86,7 @@ ${examples(
       }
       await withClient(command, async (context) => {
         const count = await writeExport(context, prefix ?? '', format);
-        if (process.stderr.isTTY) process.stderr.write(`${count} keys\n`);
+        if (process.stderr.isTTY) process.stderr.write(`${count} keys${prefix ? '' : OMITTED}\n`);
       });
     });
 }

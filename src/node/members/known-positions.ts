@@ -106,8 +106,8 @@ export class KnownPositions {
     const before = `term ${known.term}${known.index === 0 ? '' : `, log index ${known.index}`}`;
     const reason =
       `the data of '${id}' is an older copy: it ends at term ${term}, log index ${lastIndex}, ` +
-      `but had reached ${before}. Empty its data directory, and start it again: it then ` +
-      'resyncs from the leader';
+      `but had reached ${before}. Empty its data directory, and start it with its peers or ` +
+      '--join: it then resyncs from the leader';
     return { code: 'corrupt-data', reason };
   }
 }
