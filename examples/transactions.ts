@@ -25,8 +25,11 @@ console.log(`the first time the transfer ${first.succeeded ? 'happened' : 'was r
 // The same transaction again: the receipt exists, so nothing changes.
 const second = await transfer.commit();
 if (!second.succeeded) console.log(`the second time not: ${second.results[0]?.text()}`);
-const page = await registry.list({ prefix: 'accounts/' });
-console.log(page.records.map((record) => `${record.key} = ${record.text()}`).join(', '));
+const balances: string[] = [];
+for await (const record of registry.records({ prefix: 'accounts/' })) {
+  balances.push(`${record.key} = ${record.text()}`);
+}
+console.log(balances.join(', '));
 
 // Two swaps use the same earlier record: the later one fails, and returns the current record.
 const before = await registry.get('accounts/bob');

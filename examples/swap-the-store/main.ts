@@ -36,8 +36,8 @@ console.log(`each node keeps its log in a ${before[0].status().store} store`);
 await Promise.all(before.map((node) => node.stop()));
 
 const after = await startAll();
-const { records } = await after[1].registry.list({ prefix: 'days/' });
-console.log(`after a restart ${records.length} of 100 keys are there`);
-console.log(`days/100: ${records.find(({ key }) => key === 'days/100')?.text()}`);
+const count = await after[1].registry.count({ prefix: 'days/' });
+console.log(`after a restart ${count} of 100 keys are there`);
+console.log(`days/100: ${(await after[1].registry.get('days/100'))?.text()}`);
 await Promise.all(after.map((node) => node.stop()));
 await rm(directory, { recursive: true, force: true });

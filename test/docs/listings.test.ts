@@ -1,0 +1,88 @@
+/** Listings of the manual also work beyond one page of results, and end when their node stops. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { inPackage } from './compile.ts';
+import { blocksOf } from './pages.ts';
+
+const START = `import { Holdfast, MemoryLogStore } from 'holdfast';
+const node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() });
+const { registry } = node;`;
+
+/** Returns the listing of a how-to page that contains `part`. */
+function listing(page: string, part: string): string {
+  const blocks = blocksOf(`docs/developers/how-to/${page}.md`);
+  return blocks.find(({ text }) => text.includes(part))?.text ?? assert.fail(`no ${part}`);
+}
+
+/** Runs the parts as one program, and returns the lines that it prints. */
+function linesOf(...parts: readonly string[]): Promise<string[]> {
+  return inPackage(async (directory) => {
+    const file = join(directory, 'program.mjs');
+    writeFileSync(file, parts.join('\n'));
+    const options = { cwd: directory, timeout: 30_000, killSignal: 'SIGKILL' } as const;
+    const { stdout } = await promisify(execFile)(process.execPath, [file], options);
+    return stdout.trimEnd().split('\n');
+  });
+}
+
+test('listing before a watch sees the keys of every page', async () => {
+  const fill = 'for (let i = 0; i < 150; i++) await registry.put(`orders/x${i}`, "x".repeat(2e4));';
+  const program = listing('watches', 'before the watch begins')
+    .replace("await registry.put('orders/1'", `${fill}\n$&`)
+    .replace('there is ${record.key}: ${record.text()}', 'there is');
+  const lines = await linesOf(program);
+  assert.equal(lines.filter((line) => line === 'there is').length, 151);
+  assert.ok(lines.includes('put orders/2: sail'));
+});
+
+test('the list of locks goes through every page', async () => {
+  const lines = await linesOf(
+    START,
+    'const session = await registry.openSession();',
+    'for (let i = 0; i < 5; i++) await session.lock(`jobs/${i}`);',
+    listing('locks', 'registry.locks(').replace("prefix: 'jobs/'", '$&, limit: 2'),
+    'await node.stop();',
+  );
+  assert.deepEqual(
+    lines.map((line) => line.split(' ')[0]),
+    ['jobs/0', 'jobs/1', 'jobs/2', 'jobs/3', 'jobs/4'],
+  );
+});
+
+test('every dead letter is retried', async () => {
+  const lines = await linesOf(
+    START,
+    `const mails = node.jobs.queue('mails');
+    const dead = async () => (await node.jobs.list({ state: 'dead', limit: 500 })).length;
+    await Promise.all(Array.from({ length: 150 }, (_, i) => mails.add(i)));
+    let fails = true;
+    mails.work(() => { if (fails) throw new Error('no'); }, { attempts: 1, onError() {} });
+    while ((await dead()) < 150) await new Promise((resolve) => setTimeout(resolve, 20));
+    fails = false;`,
+    listing('jobs', 'node.jobs.retry('),
+    'console.log(await dead()); await node.stop();',
+  );
+  assert.deepEqual(lines, ['0']);
+});
+
+test('a worker closes the session of a failed put, retries, and ends at a stop', async () => {
+  const lines = await linesOf(
+    START,
+    listing('sessions', 'function register'),
+    `const lock = await registry.acquire('workers/7');
+    const watch = registry.watch({ key: 'workers/7', from: 1, events: 'put' });
+    const before = (await registry.sessions()).length;
+    console.error = () => void lock.unlock();
+    const registered = register(7);
+    for await (const { record } of watch) if (record.text() === 'up') break;
+    console.log((await registry.sessions()).length - before);
+    await node.stop();
+    await registered;`,
+  );
+  // The worker's one session has replaced that of the lock.
+  assert.deepEqual(lines, ['0']);
+});
