@@ -40,6 +40,8 @@ export function stepsOf(version: string, leavesChecks: boolean): Step[] {
       return { title: `npm run ${name}`, run: () => run(['npm', 'run', '--silent', name]) };
     }),
     { title: 'compare its speed with the last release', run: () => checkSpeed(version) },
+    // Each build replaces the bundle by links to the modules, so no step may come between these.
+    { title: 'bundle it', run: () => run(['npm', 'run', '--silent', 'build:bundle']) },
     { title: `pack ${file}`, run: () => pack(file) },
     { title: 'install it in an empty project, and use it', run: () => tryOut(file, version) },
   ];
