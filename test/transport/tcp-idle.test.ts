@@ -8,7 +8,14 @@ import { connectionOf } from '../../src/connections/index.ts';
 import type { TransportEnvironment } from '../../src/transport/index.ts';
 import { FRAME_HEADER_BYTES } from '../../src/wire/index.ts';
 import { introduce, TcpTestNetwork } from './support/networks.ts';
-import { eventually, nodeId, snapshotChunk, systemEnvironment } from './support/recorder.ts';
+import {
+  eventually,
+  identityOf,
+  nodeId,
+  snapshotChunk,
+  systemEnvironment,
+} from './support/recorder.ts';
+import { Rogue } from './support/rogue.ts';
 
 const STEP_MS = 500;
 
@@ -98,4 +105,37 @@ test('[NET-25] a bulk stream that is used is given up as soon as a message strea
   a.transport.send(snapshotChunk('a', 'b', new Uint8Array(1)));
   await pair.run(3_500, false);
   assert.equal(a.recorder.noticed(/bulk data.*no response/), 1);
+});
+
+for (const [kind, from] of [
+  ['message', 0],
+  ['bulk', 2],
+] as const) {
+  test(`[NET-25] an idle ${kind} stream waits 3 s for a pong, as in 0.4.0`, async (t) => {
+    const pair = new Pair();
+    t.after(() => pair.close());
+    await pair.start();
+    await pair.run(5_000);
+    for (const socket of pair.accepted.slice(from)) socket.pause();
+    const socket = pair.dialed[from]!;
+    const sent = socket.bytesWritten;
+    let waitedMs = 0;
+    for (let ms = 0; ms < 6_000 && !socket.destroyed; ms += STEP_MS) {
+      if (socket.bytesWritten > sent) waitedMs += STEP_MS;
+      await pair.run(STEP_MS, false);
+    }
+    assert.deepEqual([socket.destroyed, waitedMs], [true, 3_000]);
+  });
+}
+
+test('[NET-25] an accepted stream may be silent for over 6 s, as in 0.4.0', async (t) => {
+  const pair = new Pair();
+  t.after(() => pair.close());
+  const a = await pair.start();
+  const silent = new Rogue(a.address).greet(identityOf('x'));
+  await eventually('it is accepted', () => a.recorder.hasSeen('x'));
+  await pair.run(6_500);
+  assert.deepEqual(a.recorder.lost, []);
+  await pair.run(STEP_MS);
+  await eventually('it is closed', () => silent.closed);
 });

@@ -218,7 +218,7 @@ export class InboundStreams {
     const check = (): void => {
       silentIntervals = socket.bytesRead === seenBytes ? silentIntervals + 1 : 0;
       seenBytes = socket.bytesRead;
-      if (silentIntervals < limits.missedPings) {
+      if (silentIntervals <= limits.missedPings) {
         cancel = environment.setTimer(untilCheck(environment, intervalMs), check);
         return;
       }

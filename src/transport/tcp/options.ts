@@ -20,8 +20,8 @@ export interface TcpLimits {
   /** The shortest time between two keepalives of one side of a peer's stream. */
   readonly pingIntervalMs: number;
   /**
-   * The dialing side closes a stream after this many times `pingIntervalMs` without a keepalive.
-   * The accepting side waits twice as long.
+   * The dialing side closes a stream after this many times `pingIntervalMs` without a response.
+   * The accepting side waits at least twice as long.
    */
   readonly missedPings: number;
   /** The backoff before the first retry; doubles with each failure up to `maxRetryMs`. */

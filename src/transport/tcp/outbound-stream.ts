@@ -78,11 +78,12 @@ export class OutboundStream {
   #state: State = { type: 'stopped' };
   /** The number of retries since the peer last sent a frame. It determines the backoff. */
   #retries = 0;
-  /**
-   * The keepalive intervals that have ended since the last frame from the peer. A bulk stream
-   * starts below 0 until it is used, since the message stream shows that the peer is alive.
-   */
-  #pending = 0;
+  /** The keepalive intervals that have ended since the last frame from the peer. */
+  #silentIntervals = 0;
+  /** Those of them at whose end the peer had a message or a ping to respond to. */
+  #missedIntervals = 0;
+  /** Whether a message was sent since the last frame from the peer. */
+  #isUsed = false;
   #cancelPing: () => void = () => undefined;
   /**
    * Whether this node's identity changed during the current handshake. If so, the stream reconnects
@@ -174,7 +175,7 @@ export class OutboundStream {
     const state = this.#state;
     if (state.type !== 'open' || !this.#queue.admits(state.writer.queuedBytes)) return;
     const { limits, handlers, id } = this.#options;
-    if (this.#pending < 0) this.#pending = 0;
+    this.#isUsed = true;
     const bytes = encodePeerMessage(state.writer, message, state.version);
     if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
     this.#notice.log(
@@ -322,18 +323,17 @@ export class OutboundStream {
     { decoder, version }: { readonly decoder: FrameDecoder; readonly version: number },
     peer: PeerIdentity,
   ): void {
-    const { streamKind } = this.#options;
-    const { maxFrameBytes, missedPings } = this.#options.limits;
+    const { maxFrameBytes } = this.#options.limits;
     const writer = new FrameWriter(socket, { maxFrameBytes });
     this.#state = { type: 'open', socket, writer, version };
     this.#wasOpen = false;
-    this.#pending = 0;
+    this.#resetKeepalive();
     this.#notice.clear();
     this.#schedulePing();
     receiveFrames(socket, decoder, {
       // On this stream the peer sends only keepalives and liveness probes.
       frame: ({ kind, head }) => {
-        this.#pending = streamKind === 'bulk' ? -Math.floor(missedPings / 2) : 0;
+        this.#resetKeepalive();
         this.#retries = 0;
         if (kind === FrameKind.ping) this.#sendPong(head);
       },
@@ -351,6 +351,12 @@ export class OutboundStream {
     state.writer.end(FrameKind.pong);
   }
 
+  #resetKeepalive(): void {
+    this.#silentIntervals = 0;
+    this.#missedIntervals = 0;
+    this.#isUsed = false;
+  }
+
   #schedulePing(): void {
     const { environment, limits } = this.#options;
     const delayMs = untilCheck(environment, limits.pingIntervalMs);
@@ -361,13 +367,17 @@ export class OutboundStream {
     const state = this.#state;
     if (state.type !== 'open') return;
     const { missedPings, pingIntervalMs } = this.#options.limits;
-    if (this.#pending >= missedPings) {
+    if (this.#missedIntervals >= missedPings) {
       state.socket.destroy();
       this.#closed(state.socket, `no response for ${missedPings * pingIntervalMs} ms`);
       return;
     }
     // The peer responds to any bytes, so a stream needs a ping only after a silent interval.
-    if (this.#pending++ > 0) {
+    // An unused bulk stream waits longer, since the message stream shows that the peer is alive.
+    const isSpare = this.#options.streamKind === 'bulk' && !this.#isUsed;
+    const needsPing = this.#silentIntervals++ > (isSpare ? Math.floor(missedPings / 2) : 0);
+    if (needsPing || this.#isUsed) this.#missedIntervals++;
+    if (needsPing) {
       state.writer.begin();
       state.writer.end(FrameKind.ping);
     }
