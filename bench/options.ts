@@ -72,6 +72,15 @@ const SUMMARY = { runs: '5', time: '1500ms' };
 const SUMMARY_NODE = '24';
 const SUMMARY_ROWS = 'put,get,cold,idle,large,kubernetes';
 const EARLIER_ROWS = 'put,get,locks,etcd-put';
+/** The families that can measure an earlier build: those that call `variantsOf`. */
+const COMPARABLE_ROWS = [
+  ...EARLIER_ROWS.split(','),
+  'mixed',
+  'transaction',
+  'values',
+  'etcd-get',
+  'etcd-watch',
+];
 const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */
 const WARM_UP_SHARE = 2 / 3;
@@ -89,6 +98,8 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
     throw usageError(`--compare ${raw.compare}: one run takes one release or commit`);
   }
   const fewerRows = summary ? SUMMARY_ROWS : earlier === undefined ? undefined : EARLIER_ROWS;
+  const rows = listOf('--rows', raw.rows ?? fewerRows, families);
+  if (earlier !== undefined && raw.rows !== undefined) checkComparable(rows, earlier);
   const node = raw.node ?? (summary ? SUMMARY_NODE : undefined);
   if (node !== undefined && !NODE_VERSION.test(node)) {
     throw usageError(`--node ${node}: a version like 24 or 20.19.0`);
@@ -96,7 +107,7 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
   // SQLite's driver is compiled for one version of Node.js.
   const isFileOnly = fewerRows !== undefined || node !== undefined;
   return {
-    rows: listOf('--rows', raw.rows ?? fewerRows, families),
+    rows,
     runs: runs(raw.runs ?? usual.runs),
     warmUpMs: Math.max(MIN_WARM_UP_MS, Math.round(measureMs * WARM_UP_SHARE)),
     measureMs,
@@ -115,6 +126,15 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
     htmlFile: raw.html,
     dataDirectory: raw.data,
   };
+}
+
+function checkComparable(rows: readonly string[], earlier: string): void {
+  const other = rows.find((name) => !COMPARABLE_ROWS.includes(name));
+  if (other === undefined) return;
+  const choices = COMPARABLE_ROWS.join(', ');
+  throw usageError(
+    `--rows: --compare ${earlier} cannot compare '${other}'; choose from ${choices}`,
+  );
 }
 
 function listOf<T extends string>(flag: string, text: string | undefined, all: readonly T[]): T[] {

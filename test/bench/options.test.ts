@@ -73,6 +73,14 @@ test('--compare takes a release beside etcd, and names what it takes', () => {
   }
 });
 
+test('--compare rejects a row that cannot measure an earlier build', () => {
+  const all = ['put', 'values', 'idle'];
+  const message = /--rows: --compare release cannot compare 'idle'; choose from put, get, /;
+  assert.throws(() => parseOptions({ compare: 'release', rows: 'put,idle' }, all), message);
+  assert.deepEqual(parseOptions({ compare: 'release', rows: 'values' }, all).rows, ['values']);
+  assert.deepEqual(parseOptions({ compare: 'etcd', rows: 'idle' }, all).rows, ['idle']);
+});
+
 test('--etcd asks for a comparison, and must name etcd', () => {
   assert.equal(parseOptions({ etcd: 'bin' }, FAMILIES).etcd, true);
   for (const path of ['no-such-file', 'docs', process.execPath]) {
