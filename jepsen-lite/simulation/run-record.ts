@@ -203,6 +203,8 @@ export interface RunRecord {
    * The number of successful writes, if the harness can count them better than the history shows.
    */
   readonly writes?: number;
+  /** In a run of several workloads, those without a successful call in the phase `safety`. */
+  readonly untestedWorkloads?: readonly string[];
   readonly nodes: readonly NodeTimeline[];
   /** The holds of locks, sorted by `fromMs`; absent if the harness cannot see them. */
   readonly holds?: readonly LockHold[];

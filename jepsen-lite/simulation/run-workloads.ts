@@ -7,8 +7,8 @@ import type { CreateWorkload, Workload } from '../workloads/workload.ts';
 import { CallRate } from './call-rate.ts';
 import type { ClusterParts } from './cluster.ts';
 import { sharesOf, type Configuration } from './configuration.ts';
-import type { Recorder } from './recorder.ts';
-import { NAME_SEPARATOR, ofWorkload, type RunRecord } from './run-record.ts';
+import { NS_PER_MS, type Recorder } from './recorder.ts';
+import { NAME_SEPARATOR, ofWorkload, type Phase, type RunRecord } from './run-record.ts';
 import type { WorkloadShare } from './workload-mix.ts';
 
 /** The history of one workload. Its operations are also added to the history of the run. */
@@ -85,6 +85,19 @@ export function situationsOf(all: readonly RecordedWorkload[]): Record<string, n
       Object.entries(workload.situations?.(recorder.history()) ?? {}),
     ),
   );
+}
+
+/** Returns the names of the workloads of which no call began and succeeded under faults. */
+export function untestedOf(all: readonly RecordedWorkload[], phases: readonly Phase[]): string[] {
+  const { fromMs = 0, toMs = 0 } = phases.find(({ name }) => name === 'safety') ?? {};
+  // Entries without a duration are recorded events, not calls.
+  const isTest = ({ type, call, return: end }: Operation): boolean =>
+    type === 'ok' &&
+    end !== call &&
+    call >= fromMs * NS_PER_MS &&
+    (end ?? Infinity) <= toMs * NS_PER_MS;
+  const untested = all.filter(({ recorder }) => !recorder.history().some(isTest));
+  return untested.map(({ workload }) => workload.name);
 }
 
 /** Checks each workload's history. Positions in the result refer to `whole`, the run's history. */

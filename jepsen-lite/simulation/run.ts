@@ -30,6 +30,7 @@ import {
   partsOf,
   situationsOf,
   titleOf,
+  untestedOf,
   recordedIn,
   workloadsOf,
   type RecordedWorkload,
@@ -445,6 +446,9 @@ class SimulationRun {
       phases: this.#phases,
       faults: this.#injector.records().toSorted((a, b) => a.fromMs - b.fromMs),
       history,
+      ...(this.#workloads.length > 1 && {
+        untestedWorkloads: untestedOf(this.#workloads, this.#phases),
+      }),
       nodes: [...hosts.values(), ...besides].map(({ timeline }) => timeline.toRecord()),
       holds: this.#cluster.holds.toRecord(world.now, (session) => this.#clients.userOf(session)),
       ...(this.#clients.holderPauses?.sawRealTime === true && { holderUsedRealTime: true }),

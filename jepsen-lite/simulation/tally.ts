@@ -13,6 +13,8 @@ const MS_PER_S = 1_000;
 export interface RunCounts {
   readonly outcome: Outcome;
   readonly workload: string;
+  /** The workloads of a mixed run that had no successful call under faults. */
+  readonly untestedWorkloads: readonly string[];
   readonly operations: number;
   /** The number of faults that took effect. */
   readonly faults: number;
@@ -26,6 +28,7 @@ export function countsOf(record: RunRecord): RunCounts {
   return {
     outcome: outcomeOf(record),
     workload: record.workload.name,
+    untestedWorkloads: record.untestedWorkloads ?? [],
     operations: record.history.length,
     faults: record.faults.filter(hadEffect).length,
     lacks: lacksOf(record),
@@ -50,7 +53,10 @@ export class Tally {
   readonly #begunAt = performance.now();
   readonly #outcomes = { passed: 0, violation: 0, unknown: 0 };
   readonly #sometimes = new Map<string, number>();
+  /** The number of runs of each workload, without its untested turns. */
   readonly #workloads = new Map<string, number>();
+  /** The turns of workloads in mixed runs that had no successful call under faults. */
+  #untestedTurns = 0;
   readonly #wallMs: number[] = [];
   /** The number of runs that were repeated and compared. */
   reruns = 0;
@@ -68,8 +74,10 @@ export class Tally {
     this.#simulatedMs += run.simulatedMs;
     this.#wallMs.push(run.wallMs);
     for (const name of workload.split(NAME_SEPARATOR)) {
-      this.#workloads.set(name, (this.#workloads.get(name) ?? 0) + 1);
+      const tested = run.untestedWorkloads.includes(name) ? 0 : 1;
+      this.#workloads.set(name, (this.#workloads.get(name) ?? 0) + tested);
     }
+    this.#untestedTurns += run.untestedWorkloads.length;
     for (const [what, count] of Object.entries(sometimes)) {
       this.#sometimes.set(what, (this.#sometimes.get(what) ?? 0) + count);
     }
@@ -116,6 +124,7 @@ export class Tally {
       simulatedMs: Math.round(this.#simulatedMs),
       wallMs: Math.round(performance.now() - this.#begunAt),
       workloads: Object.fromEntries(this.#workloads),
+      untestedTurns: this.#untestedTurns,
       sometimes: withAllSituations(Object.fromEntries(this.#sometimes)),
     };
   }
@@ -133,7 +142,16 @@ export class Tally {
    */
   lines(where = ''): readonly string[] {
     const never = [...this.#sometimes].filter(([, count]) => count === 0).map(([what]) => what);
-    return [...this.sizeLines(), ...neverLines(never, where)];
+    return [...this.sizeLines(), ...this.#untestedLines(), ...neverLines(never, where)];
+  }
+
+  #untestedLines(): readonly string[] {
+    if (this.#untestedTurns === 0) return [];
+    const all = [...this.#workloads.values()].reduce((a, b) => a + b, this.#untestedTurns);
+    const turns = `${this.#untestedTurns} of ${all} turns of workloads`;
+    const line = `${turns} had no successful call under faults`;
+    const never = [...this.#workloads].filter(([, runs]) => runs === 0).map(([name]) => name);
+    return [never.length === 0 ? line : `${line}; not tested under faults: ${never.join(', ')}`];
   }
 
   /** How much was run, and with which outcomes. */

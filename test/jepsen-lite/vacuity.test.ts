@@ -83,6 +83,40 @@ test('[KIT-445] simulated runs are unknown only if none has a successful write',
   assert.equal(tally.lines()[0], '3 runs: 3 passed, 0 with a violation, 0 unknown');
 });
 
+test('[KIT-445] a workload without a successful call under faults does not count', async () => {
+  const drawn = drawConfiguration(5, {
+    workload: 'register',
+    nodes: 1,
+    clients: 2,
+    faultsMs: 1_000,
+    extras: [],
+  });
+  const mix = [
+    { workload: 'register', clients: [0], pace: 1, untilMs: 400 },
+    { workload: 'set', clients: [1], pace: 1, atMs: 500 },
+  ];
+  const crash: Fault = {
+    type: 'crash',
+    atMs: 450,
+    forMs: 600,
+    node: 'n1',
+    whilePending: false,
+    power: false,
+  };
+  const { record } = await runSimulation({
+    seed: 5,
+    configuration: { ...drawn, mix },
+    faults: [crash],
+  });
+  const tally = new Tally();
+  tally.add(countsOf(record));
+  assert.deepEqual(
+    [tally.outcome, tally.toJson()['workloads']],
+    ['passed', { register: 1, set: 0 }],
+  );
+  assert.match(tally.lines()[2]!, /^1 of 2 turns .* under faults; not tested under faults: set$/);
+});
+
 const faultsOn = async (nodes: number, faults: readonly Fault[]): Promise<unknown> => {
   const overrides = { workload: 'register', nodes, clients: 1, faultsMs: 400, extras: [] };
   const configuration = { ...drawConfiguration(5, overrides), pace: 1 };
