@@ -10,7 +10,9 @@ import { promisify } from 'node:util';
 
 /**
  * Calls of functions in `src`, messages between nodes, syncs, bytes written to the stores, and
- * timers that fire. `test/transport/tcp-idle.test.ts` has the budget of idle connections.
+ * timers that fire. The last four rows count one real store or two real transports instead, with
+ * their writes to files or sockets. The bytes of the file store include preallocated zeros.
+ * `test/transport/tcp-idle.test.ts` has the budget of idle connections.
  */
 const BUDGETS = {
   'put, alone': { calls: 4320, messages: 4, syncs: 3, bytes: 973 },
@@ -20,11 +22,16 @@ const BUDGETS = {
   'lock, alone': { calls: 8870, messages: 8.06, syncs: 6, bytes: 407 },
   'lock, under load': { calls: 2190, messages: 0.088, syncs: 0.06, bytes: 173 },
   'idle second': { calls: 27_900, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
+  'put, steady overwriting': { calls: 1330, messages: 0.04, syncs: 0.033, bytes: 1870 },
+  'entry in the file store, alone': { calls: 87, syncs: 1, writes: 2, bytes: 393 },
+  'entry in the file store, in a batch': { calls: 17.7, syncs: 0.05, writes: 0.1, bytes: 814 },
+  'round trip over TCP, alone': { calls: 312, writes: 2, bytes: 624 },
+  'round trip over TCP, in a batch': { calls: 253, writes: 0.1, bytes: 624 },
 };
 /** It holds in both directions, so that a gain does not become room for a later loss. */
 const TOLERANCE = 0.03;
 
-test('a put, a get, a lock and an idle second cost what their budgets say', async () => {
+test('operations, an idle second, the file store and TCP cost what their budgets say', async () => {
   const program = fileURLToPath(new URL('count.js', import.meta.url));
   const costs = JSON.parse((await promisify(execFile)(process.execPath, [program])).stdout);
   assert.deepEqual(Object.keys(costs), Object.keys(BUDGETS));

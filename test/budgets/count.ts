@@ -4,6 +4,8 @@
  */
 import { Session } from 'node:inspector/promises';
 import type { Registry } from '../../src/client/index.ts';
+import type { CountedCluster } from './counted-cluster.ts';
+import { totals } from './totals.ts';
 
 const LOADS = {
   alone: { inFlight: 1, rounds: 100 },
@@ -15,16 +17,28 @@ const OPERATIONS: Record<string, (registry: Registry, key: string) => Promise<un
   get: (registry, key) => registry.get(key),
   lock: async (registry, key) => await (await registry.lock(key)).unlock(),
 };
+/** A hundredth of the default history and log, so that compaction and snapshots run often. */
+const OVERWRITING = {
+  limits: { historyRevisions: 1_000 },
+  settings: { snapshotEveryEntries: 1_000, trailingEntries: 100 },
+};
 const IDLE_SECONDS = 20;
 const LISTED = 40;
+const NEVER_MS = 2 ** 31 - 1;
+
+// No real timer fires, since a slow machine would add its calls to the counts.
+for (const name of ['setTimeout', 'setInterval'] as const) {
+  const original = globalThis[name];
+  Reflect.set(globalThis, name, (callback: () => void) => original(callback, NEVER_MS).unref());
+}
 
 // V8 counts the calls only of code that is loaded afterwards.
 const inspector = new Session();
 inspector.connect();
 await inspector.post('Profiler.enable');
 await inspector.post('Profiler.startPreciseCoverage', { callCount: true });
-const { startCluster, timers, totals, world } = await import('./counted-cluster.ts');
-const registry = await startCluster();
+const { startCluster } = await import('./counted-cluster.ts');
+const { measureFileStore, measureTcp } = await import('./real-io.ts');
 
 /** Returns the calls of each function in `src` since the last time. */
 async function takeCalls(): Promise<(readonly [name: string, calls: number])[]> {
@@ -36,7 +50,12 @@ async function takeCalls(): Promise<(readonly [name: string, calls: number])[]> 
   });
 }
 
-async function run(operation: string, inFlight: number, rounds: number): Promise<void> {
+async function run(
+  { world, registry }: CountedCluster,
+  operation: string,
+  inFlight: number,
+  rounds: number,
+): Promise<void> {
   let running = inFlight;
   const workers = Array.from({ length: inFlight }, async (_, worker) => {
     for (let i = 0; i < rounds; i++) await OPERATIONS[operation]!(registry, `key/${worker}`);
@@ -50,27 +69,34 @@ const costs: Record<string, Record<string, number>> = {};
 /** Records what one of `count` operations costs, which `work` carries out. */
 async function measure(name: string, count: number, work: () => Promise<unknown>): Promise<void> {
   await takeCalls();
-  Object.assign(totals, { messages: 0, syncs: 0, bytes: 0 });
-  timers.fired = 0;
+  for (const figure of Object.keys(totals)) Reflect.set(totals, figure, 0);
   await work();
   const functions = await takeCalls();
   const each = (total: number): number => Number((total / count).toPrecision(3));
   const calls = functions.reduce((sum, [, times]) => sum + times, 0);
-  const figures = Object.entries({ calls, ...totals, timers: timers.fired });
+  const figures = Object.entries({ calls, ...totals });
   costs[name] = Object.fromEntries(figures.map(([figure, total]) => [figure, each(total)]));
   if (name !== process.argv[2]) return;
   const most = functions.toSorted((a, b) => b[1] - a[1]).slice(0, LISTED);
   for (const [what, times] of most) console.log(each(times), what);
 }
 
+const cluster = await startCluster();
 for (const operation of Object.keys(OPERATIONS)) {
   for (const [load, { inFlight, rounds }] of Object.entries(LOADS)) {
-    await run(operation, inFlight, 2);
+    await run(cluster, operation, inFlight, 2);
     await measure(`${operation}, ${load}`, inFlight * rounds, () =>
-      run(operation, inFlight, rounds),
+      run(cluster, operation, inFlight, rounds),
     );
   }
 }
-await world.run(5_000);
-await measure('idle second', IDLE_SECONDS, () => world.run(1_000 * IDLE_SECONDS));
+await cluster.world.run(5_000);
+await measure('idle second', IDLE_SECONDS, () => cluster.world.run(1_000 * IDLE_SECONDS));
+
+const overwritten = await startCluster(OVERWRITING);
+await run(overwritten, 'put', 100, 15);
+await measure('put, steady overwriting', 100 * 30, () => run(overwritten, 'put', 100, 30));
+
+await measureFileStore(measure);
+await measureTcp(measure);
 if (process.argv[2] === undefined) console.log(JSON.stringify(costs));

@@ -12,19 +12,31 @@ import { simulatedStore } from '../../jepsen-lite/simulation/stores.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import type { Registry } from '../../src/client/index.ts';
 import type { BlockChange } from '../../src/log-store/index.ts';
-import { createNode, defaultSettings, type NodeId, type RaftNode } from '../../src/node/index.ts';
+import {
+  createNode,
+  defaultSettings,
+  type NodeId,
+  type NodeSettings,
+  type RaftNode,
+} from '../../src/node/index.ts';
+import type { RegistryLimits } from '../../src/registry/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import { MemoryNetwork, MemoryTransport } from '../transport/support/memory-network.ts';
+import { totals } from './totals.ts';
 
 const PEERS = new Map(['a', 'b', 'c'].map((id) => [id as NodeId, `${id}:1`]));
 const DISK = { minLatencyMs: 0.3, maxLatencyMs: 0.3, isSynchronous: false };
 const HOP_MS = 0.05;
 
-export const world: World = new World();
-/** The counts of all nodes together. */
-export const totals = { messages: 0, syncs: 0, bytes: 0 };
-/** The timers of all nodes that have fired. */
-export const timers = { fired: 0 };
+export interface ClusterOptions {
+  readonly limits?: Partial<RegistryLimits>;
+  readonly settings?: Partial<NodeSettings>;
+}
+
+export interface CountedCluster {
+  readonly world: World;
+  readonly registry: Registry;
+}
 
 class CountedDisk extends SimulatedDisk {
   override commit(change: BlockChange): void {
@@ -46,25 +58,21 @@ class CountedTransport extends MemoryTransport {
   }
 }
 
-const wire = new SimulatedProcess(world, 'network');
-const network = new MemoryNetwork({
-  throughCodec: true,
-  environment: {
-    defer: (callback) => world.after(HOP_MS, callback),
-    setTimer: (delayMs, callback) => wire.setTimer(delayMs, callback),
-  },
-});
-
-function start(id: NodeId): { node: RaftNode; service: Service; life: SimulatedProcess } {
+function start(
+  id: NodeId,
+  world: World,
+  network: MemoryNetwork,
+  { limits = {}, settings }: ClusterOptions,
+): { node: RaftNode; service: Service; life: SimulatedProcess } {
   const life = new SimulatedProcess(world, id);
   const setTimer = life.setTimer.bind(life);
   Object.assign(life, { logsDebug: false });
   life.setTimer = (delayMs, callback) =>
     setTimer(delayMs, () => {
-      timers.fired += 1;
+      totals.timers += 1;
       callback();
     });
-  const application = registryApplication({});
+  const application = registryApplication(limits);
   const address = PEERS.get(id)!;
   const node = createNode({
     id,
@@ -76,7 +84,7 @@ function start(id: NodeId): { node: RaftNode; service: Service; life: SimulatedP
     stateMachine: application.stateMachine,
     notes: application.notes!(life),
     environment: life,
-    settings: defaultSettings,
+    settings: { ...defaultSettings, ...settings },
     stateBudget: { heapBytes: 2 ** 30, totalBytes: 2 ** 31 },
     onApplied: () => service.applied(),
     isObserved: () => service.isObserved(),
@@ -87,11 +95,20 @@ function start(id: NodeId): { node: RaftNode; service: Service; life: SimulatedP
   return { node, service, life };
 }
 
-export async function startCluster(): Promise<Registry> {
-  const all = Array.from(PEERS.keys(), start);
+export async function startCluster(options: ClusterOptions = {}): Promise<CountedCluster> {
+  const world = new World();
+  const wire = new SimulatedProcess(world, 'network');
+  const network = new MemoryNetwork({
+    throughCodec: true,
+    environment: {
+      defer: (callback) => world.after(HOP_MS, callback),
+      setTimer: (delayMs, callback) => wire.setTimer(delayMs, callback),
+    },
+  });
+  const all = Array.from(PEERS.keys(), (id) => start(id, world, network, options));
   await world.run(5_000);
   const { node, service, life } = all.find((one) => one.node.status().role === 'leader')!;
-  return simulatedRegistry({
+  const registry = simulatedRegistry({
     incarnation: life,
     endpoints: ['this node'],
     open: (_address, events) => {
@@ -103,4 +120,5 @@ export async function startCluster(): Promise<Registry> {
     connectTimeoutMs: 1_000,
     silenceMs: 0,
   });
+  return { world, registry };
 }
