@@ -78,21 +78,22 @@ export interface ContestOptions<P extends Point> {
 }
 
 const REHEARSAL_MS = 15_000;
-const QUICK_REHEARSAL_MS = 3_000;
+const SHORT_REHEARSAL_MS = 3_000;
 
 /**
  * Repeats a load for 15 seconds. A Holdfast node gets faster all that time: hot code is compiled,
  * and new memory costs more than memory that is reused.
  */
 export async function rehearse(bench: Bench, load: () => Promise<unknown>): Promise<void> {
-  const until = performance.now() + (bench.options.quick ? QUICK_REHEARSAL_MS : REHEARSAL_MS);
+  const isShort = bench.options.quick || bench.earlier !== undefined;
+  const until = performance.now() + (isShort ? SHORT_REHEARSAL_MS : REHEARSAL_MS);
   do await load();
   while (performance.now() < until);
 }
 
 /**
- * Starts all contestants, measures them in rounds, and stops them. One that cannot start is
- * reported and left out.
+ * Measures contestants in rounds. Beside an earlier build, each run starts new processes, in
+ * alternating order: two starts of one build can differ by a fifth, for as long as they run.
  */
 export async function contest<P extends Point>(
   bench: Bench,
@@ -100,6 +101,29 @@ export async function contest<P extends Point>(
   points: readonly P[],
   entrants: readonly Entrant<P>[],
   { runs = bench.options.runs, rehearsal }: ContestOptions<P> = {},
+): Promise<void> {
+  if (bench.earlier === undefined)
+    return startAndMeasure(bench, family, points, entrants, runs, rehearsal);
+  const rows = new Map<string, Row>();
+  const onRow = (row: Row): void => {
+    const key = JSON.stringify([row.point, row.contestant]);
+    rows.set(key, { ...row, runs: [...(rows.get(key)?.runs ?? []), ...row.runs] });
+  };
+  for (let run = 0; run < runs; run++) {
+    const ordered = run % 2 === 0 ? entrants : entrants.toReversed();
+    await startAndMeasure({ ...bench, onRow }, family, points, ordered, 1, rehearsal);
+  }
+  for (const row of rows.values()) if (row.runs.length === runs) bench.onRow(row);
+}
+
+/** Starts all contestants, measures them, and stops them. One that cannot start is left out. */
+async function startAndMeasure<P extends Point>(
+  bench: Bench,
+  family: string,
+  points: readonly P[],
+  entrants: readonly Entrant<P>[],
+  runs: number,
+  rehearsal: P | undefined,
 ): Promise<void> {
   const contestants: Contestant<P>[] = [];
   try {
