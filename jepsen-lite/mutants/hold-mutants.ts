@@ -6,7 +6,7 @@ const bugs: readonly Mutant[] = [
     id: 'hold-nested',
     breaks: 'the end of a nested hold releases the lock',
     file: 'src/client/locks/hold.js',
-    text: 'this.claim.isShared() || this.fence.functions > 0',
+    text: 'this.#claim.isShared() || this.#fence.functions > 0',
     replacement: 'false',
   },
   {

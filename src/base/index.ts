@@ -51,3 +51,4 @@ export * from './unicode.ts';
 export * from './units.ts';
 export * from './unreachable.ts';
 export * from './wrong-program.ts';
+export { SharedCall } from './shared-call.ts';

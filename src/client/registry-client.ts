@@ -1,3 +1,4 @@
+import { SharedCall } from '../base/index.ts';
 import { ClientAccess } from './access/cluster-access.ts';
 import type { ClusterAccess } from './api/access.ts';
 import type { AnyMapOptions } from './api/any-map-options.ts';
@@ -90,7 +91,7 @@ export class RegistryClient implements Registry {
   readonly #members: MemberCalls;
   readonly #tables: Tables;
   readonly #maps: Maps;
-  #closing: Promise<void> | undefined = undefined;
+  readonly #closing = new SharedCall();
 
   constructor(
     link: Link,
@@ -298,8 +299,7 @@ export class RegistryClient implements Registry {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
+    return this.#closing.run(() => this.#close());
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,7 @@
 /**
  * The base class of replicas and of nodes in a Worker: the program reaches both through a client.
  */
+import { SharedCall } from '../base/index.ts';
 import type { HoldfastError } from '../base/index.ts';
 import type { NodeBoundClient } from '../client/connect.ts';
 import type { BackupOptions, CallOptions, HoldfastClient, MemberStatus } from '../client/index.ts';
@@ -48,7 +49,7 @@ export abstract class ClientNode implements HoldfastNode {
   /** The client that reaches the cluster. It is set before `Holdfast.start` returns this node. */
   protected client!: NodeClient;
   readonly #parts: ClientNodeParts;
-  #finishing: Promise<void> | undefined;
+  readonly #finishing = new SharedCall();
   /** When the hand-over ends. The orchestrator's grace period runs from the first request. */
   #untilMs = Infinity;
 
@@ -206,7 +207,7 @@ export abstract class ClientNode implements HoldfastNode {
   }
 
   protected get isFinishing(): boolean {
-    return this.#finishing !== undefined;
+    return this.#finishing.hasBegun;
   }
 
   /**
@@ -217,11 +218,10 @@ export abstract class ClientNode implements HoldfastNode {
   protected finish(failure?: HoldfastError, forMs = 0): Promise<void> {
     if (failure !== undefined) (this.client as NodeClient | undefined)?.nodeFailed(failure.message);
     const effects = this.#parts.machines.stop(forMs);
-    this.#finishing ??= (async (): Promise<void> => {
+    return this.#finishing.run(async () => {
       if (effects !== undefined) await effects;
       this.#parts.leaderships.end();
       await (this.client as NodeClient | undefined)?.close();
-    })();
-    return this.#finishing;
+    });
   }
 }

@@ -4,6 +4,7 @@ import {
   type ErrorCode,
   HoldfastError,
   type Outcome,
+  SharedCall,
 } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
@@ -140,7 +141,7 @@ class LeadershipHandle implements Leadership {
   /** The revision at which this leader last wrote its value. */
   #proclaimedAt = 0;
   readonly #controller = sharedController();
-  #resigned: Promise<void> | undefined = undefined;
+  readonly #resigning = new SharedCall();
   /** A leadership that is lost ends its hold by itself, but stays fenced until it resigns. */
   #endFence: (() => void) | undefined;
 
@@ -173,25 +174,25 @@ class LeadershipHandle implements Leadership {
       .if(this.#holds())
       .then(op.put(this.#key, value, { ephemeral: true, persist: true }))
       .commit({ ...options, session });
-    if (!succeeded) {
+    if (succeeded) {
+      this.#proclaimedAt = revision;
+    } else {
       const why = `the lock with token ${this.token} is gone`;
       const message = `this session is no longer the leader of '${this.name}': ${why}`;
       this.#lost(new HoldfastError('not-held', message));
     }
-    this.#proclaimedAt = revision;
     // The leadership may have ended during the transaction, after the value was written.
     this.#throwIfOver(succeeded ? 'unknown' : 'not-applied');
   }
 
   resign(options: CallOptions = {}): Promise<void> {
-    const invalid = invalidOptions(options);
-    if (invalid !== undefined) return invalid;
-    this.#resigned ??= this.#resign(options).catch((error: unknown) => {
-      this.#resigned = undefined;
+    const failed = (error: unknown): never => {
       this.#lock.claim.stopCounting();
       throw error;
-    });
-    return this.#resigned;
+    };
+    return (
+      invalidOptions(options) ?? this.#resigning.run(() => this.#resign(options).catch(failed))
+    );
   }
 
   /** Ends the leadership in this process, regardless of its state on the cluster. */
@@ -228,6 +229,8 @@ class LeadershipHandle implements Leadership {
    */
   async #resign(options: CallOptions): Promise<void> {
     this.end();
+    // A listener of the signal may call this before `#lost` has recorded the loss in the session.
+    if (this.#isLost) await Promise.resolve();
     if (this.#lock.closesSession) {
       await this.#lock.unlock(options);
     } else if (!this.#isLost) {
@@ -235,8 +238,10 @@ class LeadershipHandle implements Leadership {
       const hasTwin = [...this.#locks.leaderships].some((other) => other.token === token);
       if (!hasTwin && !this.#lock.claim.isBorrowed) {
         const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
+        const { signal } = options;
+        const limits = { ...timeoutOf(options), ...(signal && { signal }), session };
         // A session needs no permission to release its lock, and a value without it has no effect.
-        await resigning.commit({ ...options, session }).catch((error: unknown) => {
+        await resigning.commit(limits).catch((error: unknown) => {
           if (!isOneOf(error, 'denied')) throw error;
         });
       }

@@ -7,6 +7,7 @@ import type { LockMode } from '../../registry/schema/index.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { HeldLock, Lock } from '../api/locks.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
+import { throwAsUnknown } from '../link/errors.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import type { PendingWork } from '../time/pending-work.ts';
 import type { WaitEnd } from '../time/waiting.ts';
@@ -40,17 +41,15 @@ export class Hold implements Lock {
   readonly session: number;
   readonly token: number;
   readonly mode: LockMode;
-  readonly entry: HeldEntry;
-  readonly fence: Fence;
-  readonly claim: Claim;
-  /** Set if the release has proved that the lock was gone before. */
-  lossAtRelease: HoldfastError | undefined = undefined;
+  // Programs clone and serialize a handle, so all other fields are private.
+  readonly #entry: HeldEntry;
+  readonly #fence: Fence;
+  readonly #claim: Claim;
+  #lossAtRelease: HoldfastError | undefined = undefined;
   readonly #host: HoldHost;
   readonly #acting: ActingSession;
   /** Whether this hold counts in its fence, which it does until its caller first ends it. */
   #isFenced = true;
-  /** Stands for this hold in its fence. A circular reference would break `JSON.stringify`. */
-  readonly #handle = {};
   /** The lock session that this hold keeps open, until the hold has ended. */
   #lockSession: LockSession | undefined = undefined;
   /**
@@ -70,17 +69,34 @@ export class Hold implements Lock {
     this.session = entry.session;
     this.token = entry.token;
     this.mode = entry.mode;
-    this.entry = entry;
+    this.#entry = entry;
     this.#host = host;
     this.#acting = acting;
-    this.claim = claim;
-    this.fence = host.fences.granted(entry, acting);
-    this.fence.addHandle(this.#handle);
-    this.fence.wasPut ||= claim.wasPut;
+    this.#claim = claim;
+    this.#fence = host.fences.granted(entry, acting);
+    this.#fence.addHandle(this);
+    this.#fence.wasPut ||= claim.wasPut;
     claim.onForcedRelease = (error) => {
-      this.fence.removal = error;
+      this.#fence.removal = error;
       this.#watch().lose(error);
     };
+  }
+
+  get entry(): HeldEntry {
+    return this.#entry;
+  }
+
+  get fence(): Fence {
+    return this.#fence;
+  }
+
+  get claim(): Claim {
+    return this.#claim;
+  }
+
+  /** Set if the release has proved that the lock was gone before. */
+  get lossAtRelease(): HoldfastError | undefined {
+    return this.#lossAtRelease;
   }
 
   get signal(): AbortSignal {
@@ -102,7 +118,7 @@ export class Hold implements Lock {
    * open, so the lock still needs a release.
    */
   get isOverdue(): boolean {
-    return this.entry.deadline?.hasPassed === true;
+    return this.#entry.deadline?.hasPassed === true;
   }
 
   /** Whether `unlock` has been called, and has not failed. */
@@ -128,14 +144,14 @@ export class Hold implements Lock {
 
   /** Records that the caller no longer acts as the holder. */
   endFence(): void {
-    if (this.#isFenced) this.#host.fences.leave(this.fence, this.#handle);
+    if (this.#isFenced) this.#host.fences.leave(this.#fence, this);
     this.#isFenced = false;
   }
 
   /** Keeps the lock's key fenced, also after `unlock`, until the returned function is called. */
   keepFenced(): () => void {
-    const end = (): void => this.#host.fences.leave(this.fence, end);
-    this.fence.addHandle(end);
+    const end = (): void => this.#host.fences.leave(this.#fence, end);
+    this.#fence.addHandle(end);
     return end;
   }
 
@@ -156,16 +172,16 @@ export class Hold implements Lock {
     const acting = this.#acting;
     this.#loss ??= new LossSignal(
       (lost) =>
-        this.#host.watchForLoss(this.entry, acting, (error) => {
+        this.#host.watchForLoss(this.#entry, acting, (error) => {
           if (isOver(error) && !this.isOverdue) {
-            this.fence.removal = error;
-            this.claim.gone();
+            this.#fence.removal = error;
+            this.#claim.gone();
           } else if (error.code !== 'closed' && (this.#isFenced || this.isOverdue)) {
-            this.fence.removal = error;
-            void this.#host.waitOutLoss(this.entry, acting, this.claim.ofLoss());
+            this.#fence.removal = error;
+            void this.#host.waitOutLoss(this.#entry, acting, this.#claim.ofLoss());
           }
           // The caller of a handle may never unlock it. A function's hold ends with its return.
-          if (this.claim.kind !== 'function') this.claim.stopCounting();
+          if (this.#claim.kind !== 'function') this.#claim.stopCounting();
           lost(error);
         }),
       () => this.#checkDeadline(),
@@ -177,7 +193,7 @@ export class Hold implements Lock {
   /** Reports the loss if the session's deadline has passed, even before its timer fires. */
   #checkDeadline(): void {
     if (this.#acting instanceof ClientSession) void this.#acting.signal.aborted;
-    else this.entry.deadline?.check();
+    else this.#entry.deadline?.check();
   }
 
   /**
@@ -191,7 +207,7 @@ export class Hold implements Lock {
       this.endWatch();
       this.#released = this.#end(options);
       // This settles before the caller goes on, whose next `lock` would otherwise wait for it.
-      this.#host.claims.releasing(this.entry, this.#released);
+      this.#host.claims.releasing(this.#entry, this.#released);
     }
     return this.#released;
   }
@@ -201,20 +217,20 @@ export class Hold implements Lock {
     try {
       const releasing = this.#release(options);
       await releasing;
-      if (releasing !== undefined) this.claim.gone();
+      if (releasing !== undefined) this.#claim.gone();
       this.#leaveSession();
     } catch (error) {
       this.#released = undefined;
-      this.claim.stopCounting();
+      this.#claim.stopCounting();
       const mayBeReleased = this.#mayBeReleased;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
       if (isOver(error)) {
-        this.claim.gone();
+        this.#claim.gone();
         this.#leaveSession();
         if (mayBeReleased) return;
         // The end of the session proves nothing: it may have followed the end of the hold.
         const isProof = error.code === 'not-held' && error.outcome === 'not-applied';
-        if (isProof) this.lossAtRelease = error;
+        if (isProof) this.#lossAtRelease = error;
       }
       if (this.#cancelWatch !== undefined && this.#loss === undefined) this.watched();
       this.#loss?.watch();
@@ -227,15 +243,15 @@ export class Hold implements Lock {
   /** Returns the request that removes the queue entry, unless the entry stays for other callers. */
   #release(options: CallOptions | undefined): Promise<unknown> | undefined {
     if (this.closesSession) return this.#closeSession(options);
-    if (this.claim.isBorrowed) {
-      this.claim.leave();
-    } else if (this.claim.isShared() || this.fence.functions > 0) {
+    if (this.#claim.isBorrowed) {
+      this.#claim.leave();
+    } else if (this.#claim.isShared() || this.#fence.functions > 0) {
       // The removal waits for the other callers, and is dropped if one of them releases the lock.
       // After a loss no claim is left, and the last function that returns releases it.
-      this.#host.releaseInBackground(this.entry, this.claim);
+      this.#host.releaseInBackground(this.#entry, this.#claim);
     } else {
-      this.claim.stopCounting();
-      return this.#host.unlock(this.entry, this.#acting, options);
+      this.#claim.stopCounting();
+      return this.#host.unlock(this.#entry, this.#acting, options);
     }
     return undefined;
   }
@@ -246,8 +262,9 @@ export class Hold implements Lock {
     try {
       await session.close(options);
     } catch (error) {
-      if (session.signal.aborted) void this.#host.persistently(session.id, () => session.close());
-      throw error;
+      if (!session.signal.aborted) throw error;
+      void this.#host.persistently(session.id, () => session.close());
+      throwAsUnknown(error);
     }
   }
 
@@ -265,7 +282,7 @@ export class Hold implements Lock {
     const isLost = this.#acting instanceof ClientSession && !this.#acting.isLive;
     const releasing = this.unlock().catch(() => {
       this.endWatch();
-      this.#host.releaseInBackground(this.entry, this.claim);
+      this.#host.releaseInBackground(this.#entry, this.#claim);
       this.#leaveSession();
     });
     if (!isLost) await releasing;
@@ -277,18 +294,18 @@ export class Hold implements Lock {
    * the lock at the same time.
    */
   async run<T>(body: (held: HeldLock) => Promise<T>): Promise<T> {
-    this.claim.kind = 'function';
+    this.#claim.kind = 'function';
     const { name, session, token, signal } = this;
     signal.throwIfAborted();
     let failure: unknown;
     let result: { readonly value: T } | undefined;
-    this.fence.functions++;
+    this.#fence.functions++;
     try {
       result = { value: await body({ name, session, token, signal }) };
     } catch (error) {
       failure = error;
     }
-    this.#host.fences.functionEnded(this.fence);
+    this.#host.fences.functionEnded(this.#fence);
     // If the body blocked the event loop, the session's deadline may have passed unnoticed.
     this.#checkDeadline();
     this.endWatch();

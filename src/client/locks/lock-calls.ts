@@ -70,9 +70,8 @@ export class LockCalls {
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
     knownOptions('acquire', options);
     const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));
-    // Reading the signal starts its watch.
-    void hold.signal;
-    return hold;
+    // Reading the signal starts its watch. It is an own property, for `{ ...lock }`.
+    return Object.defineProperty(hold, 'signal', { value: hold.signal, enumerable: true });
   }
 
   async withLock<T>(
@@ -292,7 +291,10 @@ export class LockCalls {
     if (lock instanceof Hold && lock.belongsTo(this.locks) && lock.entry.name === key) {
       if (!lock.isEnded) return await lock.unlock(options);
       await lock.unlock(options);
-      throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
+      throw new HoldfastError(
+        'not-held',
+        `this hold of lock '${textOf(key)}' was released already`,
+      );
     }
     await this.#unlockByToken(entry, deadline, options);
   }

@@ -11,7 +11,7 @@ function termsOf(options: LockOptions): LockTerms {
   const { mode, limit, permits, lockDelay } = options;
   const delayMs = lockDelay === undefined ? 0 : parseDuration(lockDelay, 'lockDelay');
   if (limit === undefined) {
-    if (permits !== undefined) throw invalid('permits need a limit: how many there are');
+    if (permits !== undefined) throw invalid('permits need a limit: the total number of permits');
     const named = mode ?? 'exclusive';
     if (named !== 'exclusive' && named !== 'shared') {
       throw invalid(`mode is ${show(mode)}: exclusive or shared; a semaphore has a limit`);

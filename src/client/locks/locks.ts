@@ -138,7 +138,7 @@ export class Locks implements HoldHost {
     end.whenLasting(timeoutMs, environment, () => {
       if (this.#hasWarnedOfTimeout) return;
       this.#hasWarnedOfTimeout = true;
-      const since = `a call has waited ${timeoutMs} ms for lock '${textOf(name)}', and waits on`;
+      const since = `a call still waits for lock '${textOf(name)}' after ${timeoutMs} ms`;
       environment.warn?.(
         `${since}: \`timeout\` limits each request, \`wait\` the time in the queue`,
       );

@@ -1,4 +1,4 @@
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, SharedCall } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { isGone } from '../sessions/client-session.ts';
 import { encodeMapKey, type MapChange, recordChange } from './map-changes.ts';
@@ -36,7 +36,7 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
   readonly #opened: OpenedMap<Out, In>;
   readonly #replica: MapReplica<Out>;
   readonly #follower: MapFollower<Out>;
-  #detaching: Promise<void> | undefined = undefined;
+  readonly #detaching = new SharedCall();
 
   private constructor(opened: OpenedMap<Out, In>) {
     const { opening, values, onInvalid, controller } = opened;
@@ -150,11 +150,7 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
   }
 
   detach(options?: CallOptions): Promise<void> {
-    this.#detaching ??= this.#detach(options).catch((error: unknown) => {
-      this.#detaching = undefined;
-      throw error;
-    });
-    return this.#detaching;
+    return this.#detaching.run(() => this.#detach(options));
   }
 
   async drop(options?: CallOptions): Promise<void> {

@@ -1,4 +1,4 @@
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, SharedCall } from '../../base/index.ts';
 import type { RegistryCommand, SessionId } from '../../registry/schema/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { Sequencer } from '../calls/write-sequencer.ts';
@@ -77,7 +77,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   /** The pending renewal request, if any. */
   #request: RenewalRequest | undefined = undefined;
   #cancelDeadline: (() => void) | undefined = undefined;
-  #closing: Promise<void> | undefined = undefined;
+  readonly #closing = new SharedCall();
   /** Whether a lock with a lock-delay was requested or granted in this session. */
   hasLockDelay = false;
   /** The lost locks that wait out their TTL and lock-delay. A close would release them early. */
@@ -153,12 +153,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   close(options?: CallOptions): Promise<void> {
-    this.#closing ??= this.#close(options).catch((error: unknown) => {
-      // Forget the failed attempt, so that the next `close` tries again.
-      this.#closing = undefined;
-      throw error;
-    });
-    return this.#closing;
+    return this.#closing.run(() => this.#close(options));
   }
 
   /**
@@ -166,7 +161,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
    * and releases everything. Does not wait for the cluster if the session is already lost.
    */
   async [Symbol.asyncDispose](): Promise<void> {
-    const isLost = !this.isLive && this.#closing === undefined;
+    const isLost = !this.isLive && !this.#closing.hasBegun;
     const closing = this.close().catch(() => undefined);
     if (!isLost) await closing;
   }

@@ -1,0 +1,27 @@
+/**
+ * An operation that runs once for all its callers, and again after a failure. It is shared from
+ * before it begins: a `close` aborts signals, whose listeners may call `close` themselves.
+ */
+export class SharedCall {
+  #result: Promise<void> | undefined = undefined;
+
+  get hasBegun(): boolean {
+    return this.#result !== undefined;
+  }
+
+  /** `begin` must not throw synchronously. */
+  run(begin: () => Promise<void>): Promise<void> {
+    if (this.#result !== undefined) return this.#result;
+    let start!: () => void;
+    const result = new Promise<void>((resolve, reject) => {
+      const failed = (error: unknown): void => {
+        this.#result = undefined;
+        reject(error);
+      };
+      start = () => void begin().then(resolve, failed);
+    });
+    this.#result = result;
+    start();
+    return result;
+  }
+}
