@@ -107,11 +107,11 @@ test('[NET-25] a bulk stream that is used is given up as soon as a message strea
   assert.equal(a.recorder.noticed(/bulk data.*no response/), 1);
 });
 
-for (const [kind, from] of [
-  ['message', 0],
-  ['bulk', 2],
+for (const [kind, from, limitMs] of [
+  ['message', 0, 3_000],
+  ['bulk', 2, 4_000],
 ] as const) {
-  test(`[NET-25] an idle ${kind} stream waits 3 s for a pong, as in 0.4.0`, async (t) => {
+  test(`[NET-25] an idle ${kind} stream waits ${limitMs} ms for a pong`, async (t) => {
     const pair = new Pair();
     t.after(() => pair.close());
     await pair.start();
@@ -120,11 +120,11 @@ for (const [kind, from] of [
     const socket = pair.dialed[from]!;
     const sent = socket.bytesWritten;
     let waitedMs = 0;
-    for (let ms = 0; ms < 6_000 && !socket.destroyed; ms += STEP_MS) {
+    for (let ms = 0; ms < 7_000 && !socket.destroyed; ms += STEP_MS) {
       if (socket.bytesWritten > sent) waitedMs += STEP_MS;
       await pair.run(STEP_MS, false);
     }
-    assert.deepEqual([socket.destroyed, waitedMs], [true, 3_000]);
+    assert.deepEqual([socket.destroyed, waitedMs], [true, limitMs]);
   });
 }
 

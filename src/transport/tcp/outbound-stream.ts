@@ -367,14 +367,15 @@ export class OutboundStream {
     const state = this.#state;
     if (state.type !== 'open') return;
     const { missedPings, pingIntervalMs } = this.#options.limits;
-    if (this.#missedIntervals >= missedPings) {
+    // An unused bulk stream waits longer, since the message stream shows that the peer is alive.
+    const isSpare = this.#options.streamKind === 'bulk' && !this.#isUsed;
+    const limit = isSpare ? missedPings + 2 : missedPings;
+    if (this.#missedIntervals >= limit) {
       state.socket.destroy();
-      this.#closed(state.socket, `no response for ${missedPings * pingIntervalMs} ms`);
+      this.#closed(state.socket, `no response for ${limit * pingIntervalMs} ms`);
       return;
     }
     // The peer responds to any bytes, so a stream needs a ping only after a silent interval.
-    // An unused bulk stream waits longer, since the message stream shows that the peer is alive.
-    const isSpare = this.#options.streamKind === 'bulk' && !this.#isUsed;
     const needsPing = this.#silentIntervals++ > (isSpare ? Math.floor(missedPings / 2) : 0);
     if (needsPing || this.#isUsed) this.#missedIntervals++;
     if (needsPing) {
