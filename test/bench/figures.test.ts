@@ -7,6 +7,7 @@ import { vetted } from '../../bench/measure/plausibility.ts';
 import { median, percentiles } from '../../bench/measure/statistics.ts';
 import { cpuMsOfAll } from '../../bench/measure/usage.ts';
 import { inRounds } from '../../bench/measure/rounds.ts';
+import { contest, type Bench } from '../../bench/rows/family.ts';
 
 function row(contestant: string, ...perSecond: readonly number[]): Row {
   const runs = perSecond.map((value) => ({ perSecond: value }));
@@ -102,4 +103,23 @@ test('contestants take turns, and one that fails is not measured again', async (
     ['xa', 'xb', 'ya'],
   );
   assert.deepEqual(failures, ['f, y, b: Error: no answer']);
+});
+
+test('beside an earlier build each run has new processes, in alternating order', async () => {
+  const started: string[] = [];
+  const rows: Row[] = [];
+  const entrant = (name: string) => async () => {
+    const perSecond = started.push(name);
+    return { name, measure: async () => ({ perSecond }), stop: async () => undefined };
+  };
+  const bench = { options: { runs: 3 }, earlier: {}, onRow: (one: Row) => rows.push(one) };
+  await contest(bench as unknown as Bench, 'f', [{ label: 'x' }], [entrant('a'), entrant('b')]);
+  assert.equal(started.join(''), 'abbaab');
+  assert.deepEqual(
+    rows.map(({ contestant, runs }) => [contestant, ...runs.map((run) => run['perSecond'])]),
+    [
+      ['a', 1, 4, 5],
+      ['b', 2, 3, 6],
+    ],
+  );
 });
