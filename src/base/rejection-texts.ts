@@ -4,6 +4,7 @@
  * better one is added here. Patterns are anchored, so that they leave quoted keys alone.
  */
 const SEE_LEVEL = '`holdfast level` shows what the cluster waits for';
+const CLIENT_BUG = 'the client has a bug or an incompatible release: please report it';
 const CHECK_RELEASES = 'check that client and node run compatible releases';
 
 const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
@@ -23,7 +24,10 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^(a token cannot replace) a login with .*/, '$1 a credential that it was created with'],
   [/^a grant allows nothing$/, 'a permission must allow read, write or lock'],
   [/^a grant (from .*) has no names$/, 'a permission $1 has an empty range'],
-  [/^a user's name has no colon, unlike (.*)/, 'a colon in the user name $1 needs cluster level 4'],
+  [
+    /^a user's name has no colon, unlike (.*)/,
+    `a colon in the user name $1 needs cluster level 4: ${SEE_LEVEL}`,
+  ],
   [/^(lock .*: session \d+) has no place (with token \d+;[\w ]+)$/, '$1 is not in its queue $2'],
   [/: only a break ends its lock-delay$/, ': wait for its lock-delay to end, or break the lock'],
   [/ needs a session to act for$/, ' needs a session'],
@@ -42,6 +46,39 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^the (command|query) cannot be read: .*/, `$&; ${CHECK_RELEASES}`],
   [/^joined commands cannot be joined again$/, 'a batch cannot contain a batch'],
   [/^(a command of type \w+) is not joined to others$/, '$1 cannot be part of a batch'],
+  [
+    / needs level (\d+); `holdfast level` shows the level$/,
+    ` needs cluster level $1: ${SEE_LEVEL}`,
+  ],
+  [/^an edge needs a session as its peer, not 0$/, '`peer` must be a session id, not 0'],
+  [
+    /^(session \d+) cannot be the peer of an edge: .*/,
+    '$1 does not exist: as `peer` of a link or monitor, give the id of an open session',
+  ],
+  [/^(table "[^"]*" has \d+ entries) and edges(: the limit)/, '$1, links and monitors$2'],
+  [/^(session \d+ has \d+) edges (and unacknowledged notices)/, '$1 links, monitors $2'],
+  [
+    /^hash trees are locked for a session, and none is named$/,
+    'locking the hash trees needs a session',
+  ],
+  // These lack a next step.
+  [
+    /^(machine "[^"]*": )?expected (the counts|at most) [\w ]+ (effects|dead letters)$/,
+    `malformed internal command: $&; ${CLIENT_BUG}`,
+  ],
+  [/^(machine "[^"]*": )?an acknowledgement is a list of ids of effects$/, `$&; ${CLIENT_BUG}`],
+  [
+    /^(a sequence number needs a session|acknowledged \d+ must be below [\w ']+)$/,
+    `$&; ${CLIENT_BUG}`,
+  ],
+  [
+    /^(this hash of a password has [\w ,]+|a \w+ is checked by hashes of \d+ bytes)$/,
+    `$&; ${CLIENT_BUG}`,
+  ],
+  [/^(a batch cannot contain a batch|\w+ cannot be part of a batch)$/, `$&; ${CLIENT_BUG}`],
+  [/^map "[^"]*" of revision \d+ was dropped: [\w ]+$/, '$&; open the map again'],
+  [/^there is no quota for keys that begin with "[^"]*"$/, '$&: see `holdfast quota list`'],
+  [/^history does not reach back so far: [\w ]+$/, '$&; choose a later time'],
 ];
 
 /** Returns the text to show for a rejection. Any other message is returned as it is. */

@@ -152,7 +152,8 @@ function wordsOf(error: unknown): string {
     parts.push('the write may have been applied, or may still be: retry only if it is idempotent');
   }
   const advice = adviceFor(error);
-  // Do not repeat the advice if the client library's message already ends with it.
-  if (advice !== undefined && !error.message.endsWith(advice)) parts.push(advice);
+  // The client library ends this message with a remedy that fits its reasons.
+  const hasRemedy = error.message.startsWith('no endpoint reached');
+  if (advice !== undefined && !hasRemedy && !error.message.endsWith(advice)) parts.push(advice);
   return parts.map((part) => part.replace(/[\s.]+$/, '')).join('; ');
 }

@@ -134,7 +134,7 @@ function operationOf(words: readonly string[], statement: string): TypedOp {
     throw badStatement(statement, `operations are ${Object.keys(MAKERS).join(', ')}`);
   }
   if (args.length < maker.least || args.length > maker.most) {
-    throw badStatement(statement, `wrong number of words for ${name}`);
+    throw badStatement(statement, `wrong number of words for ${name}: see txn --help`);
   }
   return { words, operation: maker.make(args, statement) };
 }

@@ -85,6 +85,7 @@ async function loadEtcdSnapshot(
 function ofEtcd(cause: unknown): never {
   const isDamaged = cause instanceof MalformedBytesError;
   const other = isDamaged ? 'corrupt-data' : 'invalid-argument';
-  const text = `${isDamaged ? 'damaged ' : ''}snapshot of etcd: ${messageOf(cause)}`;
+  const found = `snapshot of etcd: ${messageOf(cause)}`;
+  const text = isDamaged ? `damaged ${found}; copy the file again, or take a new snapshot` : found;
   throw new HoldfastError(cause instanceof HoldfastError ? cause.code : other, text, { cause });
 }

@@ -1,5 +1,5 @@
 /** The errors that all stores have in common. */
-import { HoldfastError, throwIfNewer, messageOf } from '../base/index.ts';
+import { HoldfastError, throwIfNewer, messageOf, REPLACE_STORE } from '../base/index.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { CorruptionDetails } from './contract.ts';
 
@@ -14,8 +14,7 @@ export function corruptDataError(
   const location = index === undefined ? record : `${record} ${index}`;
   return new HoldfastError(
     'corrupt-data',
-    `the stored ${location} is damaged (${found}); let this node rejoin with an empty store, ` +
-      'and its peers or --join',
+    `the stored ${location} is damaged (${found}). ${REPLACE_STORE}`,
     { cause: details },
   );
 }

@@ -215,6 +215,10 @@ export class BackupDecoder {
   }
 
   #damaged(why: string): never {
-    throw new HoldfastError('corrupt-data', `damaged backup, at byte ${this.#offset}: ${why}`);
+    throw new HoldfastError(
+      'corrupt-data',
+      `damaged backup, at byte ${this.#offset}: ${why}` +
+        '; copy the file again, or use another backup',
+    );
   }
 }

@@ -71,12 +71,12 @@ const changeSchema = z.discriminatedUnion('type', [
 
 const transferTargetSchema = z.union([z.literal(''), nodeIdSchema]);
 
-const BOUND_RULE = `is too long for any key: it has at most ${MAX_WATCH_BOUND_BYTES} bytes`;
+const BOUND_RULE = `is too long for any key: use at most ${MAX_WATCH_BOUND_BYTES} bytes`;
 
 const watchSchema = z
   .object({
-    start: z.string().max(MAX_WATCH_BOUND_BYTES, `the start of a watch ${BOUND_RULE}`),
-    end: z.string().max(MAX_WATCH_BOUND_BYTES, `the end of a watch ${BOUND_RULE}`).optional(),
+    start: z.string().max(MAX_WATCH_BOUND_BYTES, `the start key of a watch ${BOUND_RULE}`),
+    end: z.string().max(MAX_WATCH_BOUND_BYTES, `the end key of a watch ${BOUND_RULE}`).optional(),
     from: z
       .number()
       .int('from must be a revision, a whole number')

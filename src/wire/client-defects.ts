@@ -11,13 +11,15 @@ export function clientDefects(given: TlsInput): string[] {
   const expired = Object.entries({ ca: ca ?? '', cert }).flatMap(([name, text]) =>
     certificatesIn(text)
       .filter(({ validTo }) => Date.parse(validTo) <= dateNow())
-      .map(({ validTo }) => `tls.${name} has a certificate that expired on ${validTo}`),
+      .map(({ validTo }) => `tls.${name} has a certificate that expired on ${validTo}: renew it`),
   );
   const issuer = own && ca && missingIssuer(cert, ca);
   return [
     given.ca && (damageIn('ca', given.ca) ?? ignoredIn('ca', given.ca)),
     ...expired,
-    own && !permitsRole(own, 'client') && 'tls.cert lacks the extended key usage clientAuth',
+    own &&
+      !permitsRole(own, 'client') &&
+      'tls.cert lacks the extended key usage clientAuth: reissue it with that usage',
     issuer &&
       `tls.cert chains to the issuer (${issuer}), which is not in tls.ca: append any ` +
         'intermediate CA',

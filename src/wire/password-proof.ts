@@ -81,10 +81,13 @@ export function unknownUserHash(secret: Uint8Array, name: string): PasswordHash 
 export function checkHash(hash: PasswordHash): string | undefined {
   const { log2N, blockSize, parallelism } = hash;
   if (log2N < COST.log2N || blockSize < COST.blockSize || parallelism < COST.parallelism) {
-    return 'the node requests password hashing parameters that are too weak';
+    return 'the node requests password hashing parameters that are too weak: check the endpoint';
   }
   if (parallelism <= MAX_PARALLELISM && memoryOf(hash) <= MAX_HASH_BYTES) return undefined;
-  return 'the node requests password hashing parameters that need too much memory';
+  return (
+    'the node requests password hashing parameters that need too much memory: ' +
+    'check the endpoint'
+  );
 }
 
 /**

@@ -63,7 +63,8 @@ export function readTls(given: TlsInput): PemTexts {
   const mayBeOwn = (one: X509Certificate): boolean =>
     one === rest[0] || !rest.some((other) => other !== one && other.checkIssued(one));
   let next = rest.find((one) => one.checkPrivateKey(key) && mayBeOwn(one));
-  if (next === undefined) throw invalid('tls.key belongs to another certificate than tls.cert');
+  if (next === undefined)
+    throw invalid('tls.key belongs to another certificate than tls.cert: give a matching pair');
   while (next !== undefined) {
     const last: X509Certificate = next;
     chain.push(...rest.splice(rest.indexOf(last), 1));
@@ -214,7 +215,7 @@ function readKey(input: string | Uint8Array): KeyObject {
   if ((label + body).includes('ENCRYPTED') || ENCRYPTED.test(der.toString('hex', 0, 24))) {
     throw invalid('tls.key is encrypted: decrypt it with `openssl pkey -in FILE -out NEW`');
   }
-  if (KEY_LABELS.includes(label)) throw invalid('tls.key is truncated or damaged');
+  if (KEY_LABELS.includes(label)) throw invalid('tls.key is truncated or damaged: copy it again');
   throw lacks('key', input);
 }
 

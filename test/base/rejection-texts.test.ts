@@ -55,6 +55,10 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ['the command cannot be read: no edge type has the number 9', 'unknown edge type 9; check'],
   ['joined commands cannot be joined again', 'cannot contain a batch'],
   ['a command of type tick is not joined to others', 'tick cannot be part of a batch'],
+  ['`at` needs level 4; `holdfast level` shows the level', 'shows what the cluster waits for'],
+  ['session 9 cannot be the peer of an edge: it has not been opened yet', 'id of an open session'],
+  ['session 3 has 9 edges and unacknowledged notices: the limit is 7', '9 links, monitors and'],
+  ['expected the counts of calls of effects', 'an incompatible release: please report it'],
 ];
 
 test('[API-909] rejections are shown in the standard terms', () => {

@@ -70,7 +70,10 @@ async function closeAll({ client: name, host }: ClientFilter, command: Command):
       if (client !== undefined && fits) found.push(id);
     }
     if (found.length === 0)
-      throw rejected('not-found', 'no open session matches that client or host');
+      throw rejected(
+        'not-found',
+        'no open session matches that client or host: see `holdfast session list`',
+      );
     await Promise.all(found.map((id) => registry.closeSession(id).catch(ignoreExpired)));
     printResult(format, { closed: found }, `closed ${found.length}: ${found.join(' ')}`);
   });

@@ -286,7 +286,10 @@ export class ClientAccess implements ClusterAccess {
     return this.#changeRights(role, options, (has) => {
       const left = withoutRight(has, right);
       if (left !== undefined) return left;
-      throw notFound(`role ${shown(role)} does not have this permission for exactly this range`);
+      throw notFound(
+        `role ${shown(role)} does not have this permission for exactly this range` +
+          ': see `holdfast role list`',
+      );
     });
   }
 

@@ -164,6 +164,6 @@ function checkAgreement(metadata: BackupMetadata, summary: SnapshotSummary): voi
   if (metadata.revision === summary.revision && metadata.time === summary.time) return;
   const text =
     `damaged backup: its header has revision ${metadata.revision} at ${metadata.time}, its ` +
-    `contents are revision ${summary.revision} at ${summary.time}`;
+    `contents are revision ${summary.revision} at ${summary.time}; use another backup`;
   throw new HoldfastError('corrupt-data', text);
 }

@@ -47,7 +47,9 @@ export async function withSource<T>(
       throw new HoldfastError(cause.code, `${name}: ${cause.message}`, { cause });
     }
     const code = cause instanceof MalformedBytesError ? 'corrupt-data' : 'invalid-argument';
-    throw new HoldfastError(code, `cannot read the backup ${name}: ${messageOf(cause)}`, { cause });
+    const remedy = code === 'corrupt-data' ? '; use another backup' : '';
+    const text = `cannot read the backup ${name}: ${messageOf(cause)}${remedy}`;
+    throw new HoldfastError(code, text, { cause });
   } finally {
     await input?.close();
   }

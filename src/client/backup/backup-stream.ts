@@ -107,7 +107,12 @@ class BackupCall implements Exchange {
     });
     const { startTimeoutMs, environment } = source;
     this.#cancelTimer = environment.setTimer(startTimeoutMs, () => {
-      this.#finish(new HoldfastError('timeout', `no backup began within ${startTimeoutMs} ms`));
+      this.#finish(
+        new HoldfastError(
+          'timeout',
+          `no backup began within ${startTimeoutMs} ms: see \`holdfast status\``,
+        ),
+      );
     });
     this.#connection = new Connection({
       ...source,
@@ -197,7 +202,7 @@ class BackupCall implements Exchange {
     this.#end = { error };
     this.#cancelTimer();
     this.#ignoreAbort?.();
-    this.#start(error ?? bugError('the backup ended before its header'));
+    this.#start(error ?? bugError('the backup ended before its header: start it again'));
     this.#wake();
     this.#connection.forget(this.#id);
     this.#connection.close('the backup has ended');

@@ -72,7 +72,8 @@ export class JobWorker {
     const { name } = settings;
     if (this.#stopping)
       throw new HoldfastError('stopped', `${name}: this process has stopped running jobs`);
-    if (this.#queues.has(name)) throw invalid(`${name} already has a handler in this process`);
+    if (this.#queues.has(name))
+      throw invalid(`${name} already has a handler in this process: register only one`);
     this.#queues.set(name, new WorkedQueue(this.#host, settings, this.#pump));
     this.#pump();
   }

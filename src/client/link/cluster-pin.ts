@@ -2,6 +2,9 @@ import { descendsFrom, lineageOf } from '../../base/index.ts';
 import type { ClientWelcome } from '../../wire/index.ts';
 import type { RejectionCode } from './link.ts';
 
+export const OF_RESTORED_CLUSTER =
+  'it belongs to a restored cluster, and the original one may still be running';
+
 /** Why the client will not use a node, although the node accepted the connection. */
 export interface PinRejection {
   readonly reason: string;
@@ -73,8 +76,7 @@ export class ClusterPin {
       return { reason: `${reason} by ${this.#clusterId}: stop this node`, code: 'wrong-cluster' };
     }
     if (clusterName === this.#clusterName && this.#isSuccessor(clusterId)) {
-      const reason = 'it belongs to a restored cluster, and the original one may still be running';
-      return this.isClusterLost ? undefined : { reason, code: undefined };
+      return this.isClusterLost ? undefined : { reason: OF_RESTORED_CLUSTER, code: undefined };
     }
     const found = `this is cluster '${clusterName}' with id ${clusterId}`;
     const reason = `${found}, not ${this.#clusterId}; open a new client to use it`;

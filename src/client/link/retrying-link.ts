@@ -27,6 +27,7 @@ import {
   type WatchAttachment,
   type WatchSubscriber,
 } from './link.ts';
+import { OF_RESTORED_CLUSTER } from './cluster-pin.ts';
 
 export interface RetryingLinkOptions {
   readonly endpoints: readonly string[] | Endpoints;
@@ -383,7 +384,9 @@ export class RetryingLink implements Link {
     const within = `within ${Math.ceil(call.call.timeoutMs)} ms`;
     if (this.#waiting.has(call)) {
       const tried = withRemedy(this.#connector.describe(), ...this.#connector.rejections());
-      const remedy = 'check the endpoints, and that the nodes run';
+      const remedy = tried.includes(OF_RESTORED_CLUSTER)
+        ? 'once the original is stopped for good, open a new client to use the restored one'
+        : 'check the endpoints, and that the nodes run';
       const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
       return new HoldfastError('connection-lost', text);
     }

@@ -283,7 +283,8 @@ class LeadershipHandle implements Leadership {
     if (!this.signal.aborted) return;
     const cause: unknown = this.signal.reason;
     const known = cause instanceof HoldfastError ? cause : undefined;
-    const message = known?.message ?? `this session is no longer the leader of '${this.name}'`;
+    const message =
+      known?.message ?? `this session is no longer the leader of '${this.name}': campaign again`;
     throw new HoldfastError(known?.code ?? 'not-held', message, { outcome, cause });
   }
 }

@@ -79,5 +79,8 @@ function eventsIn({ value }: KeyRecord): readonly unknown[] {
   } catch {
     // Invalid JSON is reported by the throw below.
   }
-  throw new MalformedBytesError('malformed response: the events of a state machine are not a list');
+  throw new MalformedBytesError(
+    'malformed response: the events of a state machine are not a list' +
+      '; check that client and node run compatible releases',
+  );
 }

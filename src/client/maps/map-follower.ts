@@ -81,7 +81,7 @@ function isNotFinal(error: unknown): boolean {
 }
 
 function closedHere(): HoldfastError {
-  return new HoldfastError('closed', 'the map was closed in this process');
+  return new HoldfastError('closed', 'the map was closed in this process: open it again');
 }
 
 function internal(cause: unknown): HoldfastError {

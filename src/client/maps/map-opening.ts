@@ -114,5 +114,8 @@ function reasonOf(signal: AbortSignal): HoldfastError {
   const reason: unknown = signal.reason;
   return reason instanceof HoldfastError
     ? reason
-    : new HoldfastError('session-expired', 'the session that opened the map has ended');
+    : new HoldfastError(
+        'session-expired',
+        'the session that opened the map has ended: open the map again',
+      );
 }

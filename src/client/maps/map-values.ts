@@ -66,7 +66,7 @@ export class MapValues<Out, In> {
     } catch (cause) {
       throw rejection(what, invalid(cause));
     }
-    return { bytes, value: this.accept(this.decode(bytes), `${what}, as it would be read`) };
+    return { bytes, value: this.accept(this.decode(bytes), `${what}, once encoded and decoded`) };
   }
 
   /** Decodes and checks a stored value. Never throws, not even if the schema or codec does. */

@@ -1,5 +1,5 @@
 /** Renews a client's sessions in batches. */
-import { bugError, HoldfastError } from '../../base/index.ts';
+import { bugError } from '../../base/index.ts';
 import {
   decodeLeaseResponse,
   encodeLeaseQuery,
@@ -122,7 +122,7 @@ export async function renewLeases(
   const ttlMs = result.type === 'keepAlive' ? result.ttlMs : [];
   if (ttlMs.length !== sessions.length) {
     const counts = `${ttlMs.length} of ${sessions.length} sessions`;
-    throw new HoldfastError('internal', `the response to a renewal covers ${counts}`);
+    throw bugError(`the response to a renewal covers ${counts}`);
   }
   return { areOpen: ttlMs.map((ms) => ms > 0), sentAtMs };
 }

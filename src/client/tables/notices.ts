@@ -342,7 +342,9 @@ export class NoticeConsumers {
       const other = this.#streams.get(session);
       if (other === undefined) break;
       if (!other.ended) {
-        const message = `session ${session} already has a consumer of its notices in this client`;
+        const message =
+          `session ${session} already has a consumer of its notices in this client` +
+          ': end that one first';
         throw new HoldfastError('invalid-argument', message);
       }
       await end.race(other.left);

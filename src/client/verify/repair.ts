@@ -85,7 +85,7 @@ export class ReplicaRepair implements ReplicaCare {
       const { signal, deadlineMs } = deadline;
       if (signal?.aborted === true) throw abortError(signal, 'the wait');
       if (this.#members.environment.now() >= deadlineMs) {
-        const text = `${id} was wiped and has not rejoined yet`;
+        const text = `${id} was wiped and has not rejoined yet: see \`holdfast status\``;
         throw new HoldfastError('timeout', text, { outcome: 'unknown' });
       }
       await pause(POLL_MS, this.#members.environment, signal);

@@ -188,7 +188,10 @@ class ReplicaNode extends ClientNode {
   async saveSnapshot(): Promise<number> {
     const node = this.#process.served?.node;
     if (node !== undefined) return await node.saveSnapshot();
-    throw new HoldfastError('invalid-argument', `${this.id} is a spare, and holds no data to save`);
+    throw new HoldfastError(
+      'invalid-argument',
+      `${this.id} is a spare, and holds no data to save: use a voter`,
+    );
   }
 
   get certificateExpiresAt(): number | undefined {

@@ -157,7 +157,9 @@ export class ThreadNode extends ClientNode {
       const cancel = this.#timers.setTimer(
         Math.min(timeoutMs + CALL_MARGIN_MS, MAX_TIMER_MS),
         () => {
-          const text = `the thread of the node did not respond within ${timeoutMs} ms`;
+          const text =
+            `the thread of the node did not respond within ${timeoutMs} ms` +
+            ': check what blocks it';
           const outcome = name === 'waitForLeader' ? 'not-applied' : 'unknown';
           reject(new HoldfastError('timeout', text, { outcome }));
         },

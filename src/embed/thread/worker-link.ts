@@ -148,7 +148,7 @@ export class WorkerLink {
   change<Name extends Change>(name: Name, ...args: Parameters<NodeReads[Name]>): void {
     if (this.isClosed) throw threadEnded();
     if (this.#reads.call(CHANGE_MS, name, ...args) !== undefined) return;
-    const text = `the thread of the node did not respond within ${CHANGE_MS} ms`;
+    const text = `the worker thread did not respond within ${CHANGE_MS} ms: check what blocks it`;
     throw new HoldfastError('timeout', text, { outcome: 'unknown' });
   }
 

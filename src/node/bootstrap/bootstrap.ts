@@ -238,7 +238,7 @@ export class Bootstrap {
     try {
       await this.#options.store.storeMetadata(agreementAsVote(agreement));
     } catch (error) {
-      const text = `the bootstrap record cannot be stored: ${messageOf(error)}`;
+      const text = `the bootstrap record cannot be stored: ${messageOf(error)}; check the disk`;
       this.#end({
         type: 'refused',
         error: new HoldfastError('disk-failed', text, { cause: error }),

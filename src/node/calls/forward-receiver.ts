@@ -126,7 +126,9 @@ export class ForwardReceiver {
       if (request.kind === 'transfer') for (const one of work.commands) decodeTarget(one);
       return work;
     } catch (error) {
-      const text = `a forwarded request from ${request.from} is damaged: ${messageOf(error)}`;
+      const text =
+        `a forwarded request from ${request.from} is damaged: ${messageOf(error)}` +
+        '; check that all nodes run compatible releases';
       this.#runtime.environment.log('warn', text);
       return undefined;
     }

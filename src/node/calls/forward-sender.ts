@@ -270,7 +270,9 @@ export class ForwardSender {
     try {
       return decodeResults(payload);
     } catch (error) {
-      const text = `a response to a forwarded request from ${from} is damaged: ${messageOf(error)}`;
+      const text =
+        `a response to a forwarded request from ${from} is damaged: ${messageOf(error)}` +
+        '; check that all nodes run compatible releases';
       this.#runtime.environment.log('warn', text);
       return [];
     }

@@ -68,7 +68,13 @@ export class Transfers implements LeaderService {
         settleWaiter(waiter, DONE);
         return true;
       case 'notVoter':
-        settleWaiter(waiter, failure('invalid-argument', `${to} is not a voter of this cluster`));
+        settleWaiter(
+          waiter,
+          failure(
+            'invalid-argument',
+            `${to} is not a voter of this cluster: see \`holdfast member list\``,
+          ),
+        );
         return true;
       case 'notLeader':
       case 'transferring':

@@ -2,7 +2,13 @@
  * Writes to the store, one durable write at a time, and sends the messages that had to wait until a
  * write was durable.
  */
-import { backoffMs, HoldfastError, lacksDescriptors, messageOf } from '../../base/index.ts';
+import {
+  backoffMs,
+  HoldfastError,
+  lacksDescriptors,
+  messageOf,
+  REPLACE_STORE,
+} from '../../base/index.ts';
 import type { Backoff, ErrorCode } from '../../base/index.ts';
 import { WRITTEN } from '../../log-store/index.ts';
 import type { LogStore, RecoveredLog, WriteBatch } from '../../log-store/index.ts';
@@ -245,7 +251,7 @@ export class DiskWriter {
     if (recovered.lastIndex < keptThrough) {
       const message =
         `the store reopened with entries up to ${recovered.lastIndex} though ${keptThrough} ` +
-        'was durable; wipe it and let this node rejoin';
+        `was durable. ${REPLACE_STORE}`;
       this.#handlers.lost(new HoldfastError('corrupt-data', message));
       return;
     }

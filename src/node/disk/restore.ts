@@ -8,6 +8,8 @@ import {
   plainBytes,
   supports,
   WrongProgramError,
+  MalformedBytesError,
+  REPLACE_STORE,
 } from '../../base/index.ts';
 import type { LogStore, SnapshotReader } from '../../log-store/index.ts';
 import { levelOf } from '../../raft/index.ts';
@@ -70,9 +72,9 @@ export function restoreError(error: unknown): HoldfastError {
   // Avoid a false `corrupt-data`: an operator who sees it deletes the store.
   const otherwise = comesFromProcess(error) ? 'internal' : 'corrupt-data';
   const code = error instanceof HoldfastError ? error.code : otherwise;
-  return new HoldfastError(code, `the snapshot cannot be restored: ${messageOf(error)}`, {
-    cause: error,
-  });
+  const remedy = error instanceof MalformedBytesError ? `. ${REPLACE_STORE}` : '';
+  const text = `the snapshot cannot be restored: ${messageOf(error)}${remedy}`;
+  return new HoldfastError(code, text, { cause: error });
 }
 
 async function* chunksOf(

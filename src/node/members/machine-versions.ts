@@ -192,7 +192,9 @@ export class MachineVersions {
       lackAmong(members, name, version) ??
       this.#level.unreachable(members) ??
       holder(members) ??
-      (isEarly === true ? `its migration needs cluster level ${needed}` : this.#level.settling())
+      (isEarly === true
+        ? `its migration needs cluster level ${needed}: see \`holdfast level\``
+        : this.#level.settling())
     );
   }
 }

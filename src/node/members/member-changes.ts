@@ -115,7 +115,7 @@ export class MemberChanges implements LeaderService {
     const unchanged = voters.join() === membership.voters.join();
     if (unchanged || alive.length >= needed) return;
     const text = `only ${alive.length} of the ${voters.length} remaining voters can be reached now`;
-    throw new HoldfastError('membership-refused', `${text}; ${needed} are needed`);
+    throw new HoldfastError('membership-refused', `${text}; ${needed} are needed: start more`);
   }
 
   /** The voters that respond and run on their recorded store, including this leader. */
@@ -243,7 +243,8 @@ export function targetOf(
   const member = memberOf(membership, id);
   if (change.type === 'add') return targetOfAdd(membership, change);
   if (member === undefined) {
-    throw new HoldfastError('membership-refused', `${id} is not a member of this cluster`);
+    const text = `${id} is not a member of this cluster: see \`holdfast member list\``;
+    throw new HoldfastError('membership-refused', text);
   }
   const others = (ids: readonly NodeId[]): NodeId[] => ids.filter((other) => other !== id);
   const voters = others(membership.voters);

@@ -47,9 +47,9 @@ export function checkNotOutdated({ votedFor }: Metadata): void {
   for (const by of Object.keys(MARKS) as OutdatedBy[]) {
     if (votedFor !== MARKS[by]) continue;
     const remedy =
-      'Delete it, and start the node with an empty store, and its peers or --join: it then ' +
-      'resyncs from the leader. If it may have writes that the cluster lacks, first save it ' +
-      'with `backupStore` or `holdfast recover`';
+      'Delete it, and start the node with an empty store and either all members in --peers, or ' +
+      '--join: it then resyncs from the leader. If it may have writes that the cluster lacks, ' +
+      'first save it with `backupStore` or `holdfast recover`';
     throw new HoldfastError('corrupt-data', `${REASONS[by]}. ${remedy}`);
   }
 }

@@ -145,7 +145,9 @@ export class SnapshotSender {
 
   #unreadable(transfer: Transfer, error: unknown): void {
     transfer.reading = false;
-    const text = `snapshot chunk for ${transfer.to} cannot be read: ${messageOf(error)}`;
+    const text =
+      `snapshot chunk for ${transfer.to} cannot be read: ${messageOf(error)}` +
+      "; check this node's disk";
     this.#runtime.environment.log('warn', text);
     // Drop the reader: it is invalid if the store was reopened.
     this.#closeReader(transfer);

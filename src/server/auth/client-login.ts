@@ -188,7 +188,8 @@ export class ClientLogin {
       result(
         new HoldfastError(
           'invalid-argument',
-          'the client sent an authentication proof without requesting a challenge',
+          'the client sent an authentication proof without requesting a challenge' +
+            ': this is a bug in the client',
         ),
       );
       return;

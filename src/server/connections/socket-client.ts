@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { InvariantError, limitFields, type HoldfastError } from '../../base/index.ts';
+import { InvariantError, limitFields, type HoldfastError, REPORT_BUG } from '../../base/index.ts';
 import {
   connectionOf,
   GROUP_SIZE,
@@ -298,7 +298,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
       else this.handler.handle(request);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
-      this.abandon(`request ${request.type} failed inside the server: ${String(error)}`);
+      this.abandon(`request ${request.type} failed: ${String(error)}; ${REPORT_BUG}`);
     }
   }
 

@@ -89,7 +89,9 @@ export class RequestHandler implements RequestEnds {
       return this.#long.markAt(this.#open.get(request.id), request.revision);
     }
     if (this.#open.has(request.id)) {
-      return this.#sink.abandon(`request id ${request.id} is in use already`);
+      return this.#sink.abandon(
+        `request id ${request.id} is in use already: this is a bug in the client`,
+      );
     }
     const open = openRequest(request, this.#context.node.clock.ticks);
     if (isWatch(open)) this.#share.addWatch(open);

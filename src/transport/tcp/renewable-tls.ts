@@ -165,7 +165,10 @@ export class RenewableTls implements TlsOptions {
       namesId(present, id) && !namesId(next, id)
         ? id
         : hosts.find((host) => namesHost(present, host) && !namesHost(next, host));
-    return lacking && `tls.cert does not name ${lacking}, as the present one does`;
+    return (
+      lacking &&
+      `tls.cert does not name ${lacking}, as the present one does: reissue it with that name`
+    );
   }
 }
 

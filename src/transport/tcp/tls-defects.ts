@@ -86,21 +86,26 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
       defects.set('issuer', `${text}: ${remedy}`);
     }
   }
+  const reissue = 'reissue it for both clientAuth and serverAuth';
   const isExplained = defects.size > 0;
   for (const role of roles) {
     const error = errors?.[role];
     if (!permitsRole(own, role)) {
       const why = `which a node needs to ${NEEDED_FOR[role]}`;
-      defects.set(role, `tls.cert lacks the extended key usage ${role}Auth, ${why}`);
+      defects.set(role, `tls.cert lacks the extended key usage ${role}Auth, ${why}: ${reissue}`);
     } else if (error !== undefined && !isExplained) {
       const kind = error.code === 'INVALID_PURPOSE' ? role : 'rejected';
-      defects.set(kind, `tls.cert fails a handshake as a ${role}: ${oneLine(error.message)}`);
+      const text = `tls.cert fails a handshake as a ${role}: ${oneLine(error.message)}`;
+      defects.set(kind, `${text}; ${kind === role ? reissue : 'check it with `openssl verify`'}`);
     }
   }
   if (errors === undefined) {
     const { asymmetricKeyType: type, asymmetricKeyDetails: details } = own.publicKey;
     const cause = `TLS may not support its type of key (${details?.namedCurve ?? type})`;
-    defects.set('unfinished', `tls.cert does not finish a handshake: ${cause}`);
+    defects.set(
+      'unfinished',
+      `tls.cert does not finish a handshake: ${cause}; use an RSA or P-256 key`,
+    );
   }
   return defects;
 }
@@ -113,5 +118,5 @@ function expiredAuthorityOf(cert: string, ca: string, now: number): string | und
   const { at, authority } = firstExpiry(used.join(''), ca)!;
   if (authority === undefined || at > now) return undefined;
   const when = new Date(at).toISOString();
-  return `tls.cert depends on the CA (${authority}), which expired at ${when}`;
+  return `tls.cert depends on the CA (${authority}), which expired at ${when}: renew that CA`;
 }

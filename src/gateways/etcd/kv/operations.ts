@@ -1,5 +1,5 @@
 /** Translates etcd's transaction operations to the registry's, and the results back. */
-import { bytesToByteString } from '../../../base/index.ts';
+import { bytesToByteString, bugError } from '../../../base/index.ts';
 import {
   NO_LEASE,
   type IndexedBranch,
@@ -162,7 +162,7 @@ function resultOf<Type extends IndexedOpResult['type']>(
 
 function viewIn(result: IndexedOpResult | undefined): KeyView {
   if (result === undefined || !('view' in result))
-    throw new TypeError('unexpected response without a key');
+    throw bugError('unexpected response without a key');
   return result.view;
 }
 
