@@ -85,6 +85,33 @@ test('[SHUTDOWN-2] requests finish with all nodes and locks; then the process en
   assert.doesNotMatch(program.errors, /drain|Error/);
 });
 
+test('[SHUTDOWN-2] connections with keep-alive end with their requests', async () => {
+  await using program = new Program(`
+    const { Agent, createServer, get } = await import('node:http');
+    const node = await Holdfast.start({ ...alone(), shutdown: true });
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    let requests = 0;
+    const server = createServer({ keepAliveTimeout: 60000 }, async (_request, response) => {
+      if (++requests === 2) say('requested');
+      await released;
+      response.end();
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address();
+    const send = (agent, next) =>
+      get({ host: '127.0.0.1', port, agent }, (response) => response.resume().on('end', next));
+    const busy = new Agent({ keepAlive: true, maxSockets: 1 });
+    const repeat = () => send(busy, repeat).on('error', () => {});
+    repeat();
+    send(new Agent({ keepAlive: true }), () => say('idle'));
+    node.onShutdown(() => (setTimeout(release, 10), server.close()));`);
+  await program.signalAt('requested');
+  assert.equal(await program.ended, 0);
+  assert.deepEqual(program.lines, ['requested', 'idle']);
+  assert.doesNotMatch(program.errors, /drain|Error/);
+});
+
 test('[SHUTDOWN-3] an endless drain is cut off, and waiting calls are no failure', async () => {
   await using program = new Program(`
     const node = await Holdfast.start({ ...alone(), shutdown: { drainTimeout: 100 } });

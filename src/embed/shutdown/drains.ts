@@ -1,4 +1,5 @@
 /** The functions with which a service finishes its work at a shutdown. */
+import type { Server as HttpServer } from 'node:http';
 import { Server } from 'node:net';
 import { HoldfastError } from '../../base/index.ts';
 
@@ -54,9 +55,20 @@ export class Drains {
 async function call(drain: Drain): Promise<void> {
   const result = await drain();
   if (!(result instanceof Server)) return;
+  if ('keepAliveTimeout' in result && !result.listening) endKeepAlive(result as HttpServer);
   await new Promise<void>((resolve) => {
     result.once('close', resolve);
     // A server without connections may have emitted that event already.
     result.getConnections((_error, count) => count === 0 && resolve());
   });
+}
+
+/**
+ * `close` ends only the connections that are idle at that moment. A proxy would go on using the
+ * others until the process exits.
+ */
+function endKeepAlive(server: HttpServer): void {
+  server.prependListener('request', (_request, response) => (response.shouldKeepAlive = false));
+  // For the requests in progress. A timeout of 0 would mean none.
+  server.keepAliveTimeout = 1;
 }
