@@ -18,6 +18,7 @@ export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
 export function duplicateNodeRejection({ id, storeId }: PeerIdentity): Rejection {
   const reason =
     `another process runs on a copy of the store ${storeId} of '${id}', and has taken over. ` +
-    'The data of this process is out of date: empty its data directory';
+    'The data of this process is out of date: empty its data directory, ' +
+    'and start it with its peers or --join';
   return { code: 'data-in-use', reason };
 }

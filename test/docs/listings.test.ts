@@ -53,20 +53,23 @@ test('the list of locks goes through every page', async () => {
   );
 });
 
-test('every dead letter is retried', async () => {
+test('every dead letter is retried once, also if it fails again', async () => {
   const lines = await linesOf(
     START,
     `const mails = node.jobs.queue('mails');
-    const dead = async () => (await node.jobs.list({ state: 'dead', limit: 500 })).length;
+    const untilDead = async () => {
+      while ((await node.jobs.list({ state: 'dead', limit: 500 })).length < 150) {
+        await new Promise((resolve) => setTimeout(resolve, 20));
+      }
+    };
     await Promise.all(Array.from({ length: 150 }, (_, i) => mails.add(i)));
-    let fails = true;
-    mails.work(() => { if (fails) throw new Error('no'); }, { attempts: 1, onError() {} });
-    while ((await dead()) < 150) await new Promise((resolve) => setTimeout(resolve, 20));
-    fails = false;`,
+    let runs = 0;
+    mails.work(() => { runs++; throw new Error('no'); }, { attempts: 1, onError() {} });
+    await untilDead();`,
     listing('jobs', 'node.jobs.retry('),
-    'console.log(await dead()); await node.stop();',
+    'await untilDead(); console.log(runs); await node.stop();',
   );
-  assert.deepEqual(lines, ['0']);
+  assert.deepEqual(lines, ['300']);
 });
 
 test('a worker closes the session of a failed put, retries, and ends at a stop', async () => {
