@@ -67,7 +67,7 @@ export class LogOutput {
       return;
     }
     const missing = this.#missing;
-    const lacking = `${missing} lines of this log could not be written`;
+    const lacking = `${missing} lines of this log could not be written: check its reader or disk`;
     const note = missing === 0 ? '' : `${this.#note(lacking)}\n`;
     this.#missing = 0;
     this.#stream.write(`${note}${text}\n`, (error) => {

@@ -33,11 +33,18 @@ export function machineNote(machine: MachineReport): string {
   const notes = [
     divergedAt === 0
       ? ''
-      : `machine ${name}: not served, because it diverged at log index ${divergedAt}`,
+      : `machine ${name}: not served, because it diverged at log index ${divergedAt}: ` +
+        'see docs/operators/runbooks/diverged-machine.md',
     waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
-    lacksHandler ? `machine ${name}: no handler for the pending effects (${effects})` : '',
+    lacksHandler
+      ? `machine ${name}: no handler for the pending effects (${effects}): ` +
+        'call `effects` of the machine on every node'
+      : '',
     isOld(machine) ? `machine ${name}: an effect has waited for ${waitText(machine)}` : '',
-    deadLetters === 0 ? '' : `machine ${name}: dead letters (${deadLetters})`,
+    deadLetters === 0
+      ? ''
+      : `machine ${name}: dead letters (${deadLetters}): ` +
+        `see \`holdfast machine dead-letters ${name}\``,
   ];
   return notes.filter((note) => note !== '').join('; ');
 }

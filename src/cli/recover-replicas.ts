@@ -39,7 +39,8 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
     const { clusterId, survivors, silent } = findings;
     const { id: furthest, endpoint } = survivors[0]!;
     if (abandon !== undefined && abandon !== clusterId) {
-      throw usageError(`--abandon is '${abandon}', but the replicas belong to ${clusterId}`);
+      const text = `--abandon is '${abandon}', but the replicas belong to ${clusterId}`;
+      throw usageError(`${text}. Nothing was changed: run it without --abandon to see their state`);
     }
     if (format !== 'json') for (const line of consequences(findings)) printLine(line);
     const successor = abandon && (await recoverAt((id) => ask(endpoint, id), abandon));
@@ -80,7 +81,8 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
   if (clusterId === undefined) {
     const remedy =
       'Give the clusterName as --cluster, and with TLS the certificate of the replicas';
-    const text = silent.length === 0 ? '' : `. No response from ${silent.join(', ')}. ${remedy}`;
+    const none = ': there is nothing to recover here. Check --discover or --endpoints';
+    const text = silent.length === 0 ? none : `. No response from ${silent.join(', ')}. ${remedy}`;
     const message = `no replica that responds belongs to a cluster${text}`;
     throw new HoldfastError('configuration-mismatch', message);
   }

@@ -30,7 +30,8 @@ export async function listReplicas(
     otherCluster?.status?.replica?.otherCluster ?? (replicas[0] ? '' : own[0]?.waitsFor);
   if (warning) process.stderr.write(`warning: ${oneLine(warning)}\n`);
   if (replicas.length > 0 && !statuses.some(({ status }) => status?.role === 'leader')) {
-    process.stderr.write('warning: no leader responds: these are the members as last reported\n');
+    const text = 'no leader responds: these are the members as last reported';
+    process.stderr.write(`warning: ${text}; if that lasts, check \`holdfast status --all\`\n`);
   }
   // No leader has reported the replicas yet, or the leader is a node with fixed peers.
   if (replicas.length === 0) return false;

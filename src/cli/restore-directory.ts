@@ -69,7 +69,7 @@ export async function restoreInto(
   });
   if (storeKindsIn(data).every((one) => one === kind)) return restored;
   await store.destroy();
-  throw notEmpty(flags.data, 'and a node has created a store there meanwhile');
+  throw notEmpty(flags.data, 'and a node has created a store there meanwhile: give another');
 }
 
 async function opens(store: LogStore): Promise<boolean> {

@@ -85,7 +85,8 @@ export function newPasswordOf(secret: Omit<Secret, 'undecoded'>): string {
   // `echo "secret" > file` in cmd.exe writes both the quotes and a trailing space.
   if (/^\s|\s$|^(["']).*\1$/.test(text)) {
     const rule = 'has spaces or quotes around it, which count as part of it';
-    process.stderr.write(`warning: the new password ${origin} ${rule}\n`);
+    const remedy = 'if that is not intended, set it again without them';
+    process.stderr.write(`warning: the new password ${origin} ${rule}; ${remedy}\n`);
   }
   return text;
 }

@@ -25,7 +25,8 @@ export async function decodeText(
   try {
     for await (const chunk of utf8Chunks(input, undefined)) chunks.push(chunk);
   } catch (error) {
-    const reason = error instanceof ExitError ? 'it is not text in UTF-8' : messageOf(error);
+    const reason =
+      error instanceof ExitError ? 'it is not text in UTF-8: save it as UTF-8' : messageOf(error);
     throw usageError(`cannot read ${source}: ${reason}`);
   }
   return Buffer.concat(chunks).toString();

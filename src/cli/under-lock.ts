@@ -164,7 +164,8 @@ export function runUnderLock(
 
 function lockLost(reason: unknown): ExitError {
   const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
-  return new ExitError(EXIT.unknown, `the lock is lost, so the command was killed: ${why}`);
+  const text = `the lock is lost, so the command was killed: ${why}`;
+  return new ExitError(EXIT.unknown, `${text}. Check how far the command got before you rerun it`);
 }
 
 /** On Windows, cross-spawn finds `npm.cmd` for `npm`, and quotes its arguments for cmd.exe. */

@@ -110,5 +110,8 @@ export async function watchProcesses(
 function warnOfListers(): void {
   if (hasWarned) return;
   hasWarned = true;
-  process.emitWarning('wmic and PowerShell fail, so children of the command may outlive its lock');
+  process.emitWarning(
+    'wmic and PowerShell fail, so children of the command may outlive its lock: ' +
+      'check that this user can run PowerShell',
+  );
 }

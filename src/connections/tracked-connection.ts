@@ -242,7 +242,8 @@ export class TrackedConnection {
       });
     }
     if (this.heap.bytes <= heap.maxBytes / 2) return undefined;
-    return `this client uses ${this.heap.bytes} bytes of the node's heap, the limit for one client`;
+    const use = `this client uses ${this.heap.bytes} bytes of the node's heap`;
+    return `${use}, the limit for one client: end some of its watches or requests first`;
   }
 
   /** Updates the connection's use of the budgets. */

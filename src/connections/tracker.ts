@@ -30,6 +30,15 @@ const CHECKS_PER_DEADLINE = 8;
  */
 const LINES_FOR_CLIENTS = 5;
 
+/** The next step in the warning about a forced close. Other causes are missed deadlines. */
+const REMEDIES: Partial<Record<DisconnectCause, string>> = {
+  memory: 'if this repeats, make clients read faster or request less at once',
+  capacity: 'if this repeats, find the program that opens many connections',
+  protocol: 'if this repeats, check the port, security settings and release of the other side',
+  certificate: 'the other side can connect again with a valid certificate',
+};
+const STALL_REMEDY = 'if this repeats, check the other side and the network for stalls';
+
 export class ConnectionTracker implements ConnectionOwner {
   readonly limits: ConnectionLimits;
   readonly backlog: ConnectionBudget;
@@ -170,7 +179,7 @@ export class ConnectionTracker implements ConnectionOwner {
     this.#log.write({
       level: isHarmless ? 'info' : 'warn',
       kind: kindOf(`${host} ${protocol}`, reason),
-      line,
+      line: isHarmless ? line : `${line}; ${REMEDIES[cause] ?? STALL_REMEDY}`,
       burst: this.#clients.has(connection) ? LINES_FOR_CLIENTS : 1,
     });
   }

@@ -102,9 +102,9 @@ test('[CLI-171] import reads tables with a header, and what stands around them',
   const { pairs, faults } = await read('key,value\na,1,2\n,3\nb,2\nc\nd,"open\ne,5\n');
   assert.deepEqual(pairs, { b: '2' });
   assert.deepEqual(faults, [
-    '2: 3 cells in a table of 2 columns',
+    '2: 3 cells in a table of 2 columns: quote values that contain the separator',
     '3: the key is empty',
-    '5: no value after the key',
+    '5: no value after the key: add one, or remove the line',
     '6: a quote is not closed, so that the rest of the input belongs to this cell',
   ]);
 });

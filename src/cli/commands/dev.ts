@@ -41,7 +41,7 @@ function planNodes(flags: DevFlags): PlannedNode[] {
   if (count > MAX_NODES) throw usageError(`--nodes takes 1 to ${MAX_NODES}, not ${count}`);
   const port = numberOption('--port', flags.port);
   if (port + count - 1 > MAX_PORT)
-    throw usageError(`--port ${port} leaves too few ports for ${count} nodes`);
+    throw usageError(`--port ${port} leaves too few ports for ${count} nodes: give a lower one`);
   return Array.from({ length: count }, (_, i) => ({
     id: String.fromCharCode('a'.charCodeAt(0) + i),
     endpoint: `127.0.0.1:${port + i}`,

@@ -64,7 +64,8 @@ async function lead(leadership: Leadership, stopping: Interruptible): Promise<vo
   if (!leadership.signal.aborted) return;
   const reason: unknown = leadership.signal.reason;
   const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
-  throw new ExitError(EXIT.unknown, `the leadership is lost: ${why}`);
+  const remedy = 'Run `holdfast elect` again to rejoin the election';
+  throw new ExitError(EXIT.unknown, `the leadership is lost: ${why}. ${remedy}`);
 }
 
 async function elect(

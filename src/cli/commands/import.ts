@@ -116,6 +116,6 @@ function finishImport(
   const code = totals.failed === 0 ? EXIT.usage : exitCodeOf(totals.firstError);
   const extent = totals.stopped
     ? 'the import stopped: run it again'
-    : 'not everything was imported';
+    : 'not everything was imported: correct the cause and run the import again';
   throw new ExitError(code, `${extent}; first: ${errorLine(totals.firstError)}`);
 }

@@ -108,7 +108,9 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
         const count = ids.length - left.length;
         printResult(options.format, { [done]: count, left }, `${count} ${done}`);
         const more = left.length > 1 ? ` and ${left.length - 1} more` : '';
-        if (left.length > 0) throw rejected('not-found', `left ${left[0]}${more}: ${reasons}`);
+        if (left.length === 0) return;
+        const remedy = `To see why it was not ${done}, run \`holdfast jobs list\``;
+        throw rejected('not-found', `left ${left[0]}${more}: ${reasons}. ${remedy}`);
       };
       await withClient(command, settle, { exactlyOnce: true });
     });

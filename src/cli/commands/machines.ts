@@ -135,7 +135,7 @@ async function membersNeedingCode(
   const statuses = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
   return statuses.flatMap(({ status, error }, i) => {
     const { id } = members[i]!;
-    const end = 'until its log says that it can start without it';
+    const end = 'until its log says that the node can start without the machine';
     if (status === undefined)
       return [`${id} does not respond (${error}): start it with the machine ${end}`];
     const dropped = status.droppedMachines?.find((one) => one.name === name);

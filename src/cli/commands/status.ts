@@ -233,7 +233,8 @@ async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
   try {
     return await loginTarget(command);
   } catch (error) {
-    process.stderr.write(`warning: not logged in: ${oneLine(messageOf(error))}\n`);
+    const next = 'Showing what an anonymous client may see';
+    process.stderr.write(`warning: not logged in: ${oneLine(messageOf(error))}. ${next}\n`);
     return anonymous;
   }
 }

@@ -220,7 +220,8 @@ function end(verification: Verification, { from, repair }: VerifyFlags): void {
     const against = from ?? (majority ? 'the majority' : 'each other, and no majority agrees');
     const isClear = from === undefined && doubtAbout(verification) === undefined;
     const remedy = isClear ? '`holdfast verify --repair`' : REPAIR_FROM;
-    const cause = machines?.differences.length ? `: ${UNEQUAL_RULES} ${remedy}` : '';
+    const plain = `: see docs/operators/how-to/verify.md, then run ${remedy}`;
+    const cause = machines?.differences.length ? `: ${UNEQUAL_RULES} ${remedy}` : plain;
     throw rejected('diverged', `${names.join(', ')} differ from ${against}${cause}`);
   }
   if (repair === true && members.some(({ unserved }) => unserved !== undefined)) {
@@ -235,7 +236,7 @@ function checkCompared({ members }: Verification, lead: string): void {
   const named = missing.map(({ id, state }) => `${id} (${state})`).join(', ');
   throw new ExitError(
     EXIT.unknown,
-    `${lead} some nodes were not compared: ${named}`,
+    `${lead} some nodes were not compared: ${named}; repeat once they run and have caught up`,
     'not-compared',
   );
 }

@@ -24,7 +24,7 @@ export async function loadConfig(command: Command): Promise<Config> {
   const notices: string[] = [];
   const flags = fromFlags(command, SETTING_NAMES);
   const variables = fromEnvironment(process.env, SETTING_NAMES, (variable) => {
-    notices.push(`${variable} is not a Holdfast setting and has no effect`);
+    notices.push(`${variable} is not a Holdfast setting and has no effect: correct or unset it`);
   });
   const { config: named } = command.opts<{ config?: string }>();
   const warn = (text: string): void => void notices.push(text);

@@ -72,7 +72,8 @@ export class NodeProcess {
     this.#child = undefined;
     if (this.#stopping) return;
     if (performance.now() - this.#startedAt < TOO_SOON_MS) {
-      this.#options.gaveUp(`node ${this.id} ended right after its start (${how})`);
+      const text = `node ${this.id} ended right after its start (${how})`;
+      this.#options.gaveUp(`${text}, and is not restarted: look for the cause in its output above`);
       return;
     }
     this.#options.print(`ended (${how}); starting it again in ${RESTART_DELAY_MS / 1000} s`);

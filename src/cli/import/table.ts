@@ -97,7 +97,8 @@ function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: Tabl
   const width = header?.length ?? 2;
   if (cells.every((cell) => cell.toString('latin1').trim() === '')) return { type: 'blank' };
   const beyond = cells.findLastIndex((cell) => cell.length > 0) + 1;
-  if (beyond > width) return bad(`${beyond} cells in a table of ${width} columns`);
+  const remedy = 'quote values that contain the separator';
+  if (beyond > width) return bad(`${beyond} cells in a table of ${width} columns: ${remedy}`);
   const texts = cells.map(textOf);
   if (texts.includes(undefined)) return bad(NOT_UTF8);
   const cell = (name: keyof Fields): string | undefined => texts[columns[name] ?? -1];
@@ -113,7 +114,8 @@ function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: Tabl
   const mayBeForeign = columns.valueEncoding === undefined && suggestsForeign(header ?? [], key);
   if (mayBeForeign && isEncodedText(cell('value'))) return bad(MAY_BE_ENCODED);
   if (cell('value') === undefined && key.startsWith('```')) return bad(missingTabError(key));
-  if (cell('value') === undefined) return bad('no value after the key');
+  if (cell('value') === undefined)
+    return bad('no value after the key: add one, or remove the line');
   return recordOf({
     key,
     value: cell('value'),

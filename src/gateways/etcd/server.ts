@@ -84,7 +84,7 @@ const LAST_RESPONSES_MS = 1_000;
  */
 const TOKEN_ENDED: Status = {
   code: StatusCode.unavailable,
-  message: 'etcdserver: the auth token of this stream has expired',
+  message: 'etcdserver: the auth token of this stream has expired: reopen it with a new token',
 };
 
 /**

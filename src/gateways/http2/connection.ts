@@ -249,7 +249,8 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   #fail({ code, message }: ConnectionError): void {
     if (this.#state === 'over') return;
     const { host } = this.tracked;
-    this.tracked.reject(`closed a connection from ${host} (${this.protocol}): ${message}`);
+    const line = `closed a connection from ${host} (${this.protocol}): ${message}`;
+    this.tracked.reject(`${line}; if this repeats, check that client and any proxy in between`);
     this.sendSettings();
     this.#goAway(this.#lastStream, code, message);
     this.#end();

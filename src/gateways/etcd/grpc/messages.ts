@@ -111,7 +111,7 @@ export class MessageReader {
     if (this.#bytes[this.#start] !== 0) {
       throw new StatusError(
         StatusCode.unimplemented,
-        'grpc: compressed messages are not supported',
+        'grpc: compressed messages are not supported: turn off compression in the client',
       );
     }
     if (this.#length <= this.#maxBytes) return;

@@ -104,7 +104,8 @@ function checkPasswords(access: StoredAccess, passwords: ReadonlyMap<string, str
   const names = new Set(access.users.map(({ name }) => byteStringToUtf8(name)));
   const unknown = [...passwords.keys()].find((name) => !names.has(name));
   if (unknown !== undefined) {
-    throw new HoldfastError('invalid-argument', `it has no user '${unknown}' to give a password`);
+    const text = `it has no user '${unknown}' to give a password`;
+    throw new HoldfastError('invalid-argument', `${text}: remove that name from the passwords`);
   }
   if (!access.isEnabled || !lostPasswords(access, passwords).includes('root')) return;
   const text =

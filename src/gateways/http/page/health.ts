@@ -68,7 +68,8 @@ function nodesHeadline(view: ClusterView): Headline {
   if (leader === undefined) {
     const why =
       responding < majority
-        ? `${responding} of ${voters.length} voters can be reached; a quorum needs ${majority}.`
+        ? `${responding} of ${voters.length} voters can be reached; a quorum needs ${majority}. ` +
+          'Start the others, or check the network.'
         : 'An election is under way.';
     return { severity: 'bad', title: 'No leader', sentence: `No writes are possible. ${why}` };
   }
@@ -114,7 +115,9 @@ function sessionsHeadline({ open, limit, most }: SessionUse): Headline {
   return {
     severity: isFull ? 'bad' : 'warn',
     title: isFull ? 'All sessions are in use' : 'Sessions are nearly used up',
-    sentence: `${countText(open)} of ${countText(limit)} sessions are open${owner}. ${next}`,
+    sentence:
+      `${countText(open)} of ${countText(limit)} sessions are open${owner}. ${next} ` +
+      'Look for a program that never closes its sessions, or raise maxSessions.',
   };
 }
 

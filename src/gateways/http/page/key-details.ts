@@ -224,7 +224,8 @@ const HEX = 'The value is not plain text. It is shown as bytes in hexadecimal.';
 
 function rejectionText(error: unknown): string {
   if (error instanceof NoResponse) {
-    return 'The node did not respond, so the change may have been applied, or may still be.';
+    const text = 'The node did not respond, so the change may have been applied, or may still be.';
+    return `${text} Check the key before you try again.`;
   }
   if (!(error instanceof Rejection)) throw error;
   return `Not saved: ${error.message}`;

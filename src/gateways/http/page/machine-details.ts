@@ -164,7 +164,8 @@ export class MachineDetails implements Details {
       this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {
       if (error instanceof Rejection) this.#outcome = error.message;
-      else if (error instanceof NoResponse) this.#outcome = 'The node did not respond.';
+      else if (error instanceof NoResponse)
+        this.#outcome = 'The node did not respond. Check the list before you try again.';
       else throw error;
     }
     await this.load();
