@@ -63,7 +63,8 @@ export async function backupStore(options: StoreBackupOptions): Promise<StoreBac
     const members = Object.entries(membership?.members ?? {});
     const self = members.find(([, member]) => member.storeId === storeId);
     if (membership === undefined || self === undefined) {
-      const text = 'this store holds no data of a cluster: there is nothing to back up';
+      const text =
+        'this store holds no data of a cluster: there is nothing to back up. Check its path';
       throw new HoldfastError('configuration-mismatch', text);
     }
     const [node, { address }] = self;

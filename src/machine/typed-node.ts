@@ -72,7 +72,8 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     const version = this.#host.status?.().machine?.version ?? 1;
     if (needs > version && this.#host.status !== undefined) {
       const text = `this command needs version ${needs} of the state machine`;
-      throw new HoldfastError('wrong-version', `${text}, and ${version} is active`);
+      const remedy = 'start all nodes with the new version, then retry';
+      throw new HoldfastError('wrong-version', `${text}, and ${version} is active: ${remedy}`);
     }
     return decodeApplied(await this.#host.propose(body, options));
   }

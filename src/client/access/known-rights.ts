@@ -116,7 +116,10 @@ export class KnownRights {
     const same = findNamed(records, textOf(name));
     if (same === undefined || same.name === name) return;
     const rule = `there is a ${what} ${JSON.stringify(textOf(same.name))} already`;
-    throw new HoldfastError('invalid-argument', `${rule}, in another Unicode form of the name`);
+    throw new HoldfastError(
+      'invalid-argument',
+      `${rule}, in another Unicode form of the name: use that one, or choose another name`,
+    );
   }
 
   /** @throws HoldfastError `not-found` if this name is unknown */

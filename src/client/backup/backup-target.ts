@@ -45,5 +45,8 @@ async function resolveDanglingLink(file: string): Promise<string> {
     if (next === undefined) return path;
     path = resolve(dirname(path), next);
   }
-  throw new HoldfastError('invalid-argument', `'${file}' is a link that leads to itself`);
+  throw new HoldfastError(
+    'invalid-argument',
+    `'${file}' is a link that leads to itself: choose another name`,
+  );
 }

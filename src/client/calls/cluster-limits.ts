@@ -41,7 +41,8 @@ export class ClientLimits implements ClusterLimits {
 /** Returns the error to throw when a change of limits was applied, but reading them back failed. */
 function afterChange(error: unknown): unknown {
   if (!(error instanceof HoldfastError)) return error;
-  const message = `the limits were changed, but cannot be read: ${error.message}`;
+  const remedy = 'Do not repeat the change: `holdfast limits list` shows the result';
+  const message = `the limits were changed, but cannot be read: ${error.message}. ${remedy}`;
   return new HoldfastError(error.code, message, { outcome: 'unknown', cause: error });
 }
 

@@ -287,5 +287,6 @@ function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
 
 function notSentInTime(): HoldfastError {
   const why = 'it waited for earlier writes of this client, or for capacity in its session';
-  return new HoldfastError('timeout', `the write timed out before it was sent: ${why}`);
+  const remedy = 'It is safe to retry. Send fewer writes at once, or raise `timeout`';
+  return new HoldfastError('timeout', `the write timed out before it was sent: ${why}. ${remedy}`);
 }

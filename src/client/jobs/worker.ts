@@ -19,6 +19,7 @@ const MAX_ENDED = 250;
 const CLOSE_MS = 1_000;
 /** The least time between two warnings of one kind about one queue. */
 const WARN_AGAIN_MS = 60_000;
+const FREE_MEMORY = 'Delete keys or jobs, or give the nodes a larger heap (--max-old-space-size). ';
 
 /** Errors that only a new client can overcome. The worker gives up once they have lasted. */
 const FINAL: ReadonlySet<string> = new Set(['wrong-cluster', 'not-logged-in']);
@@ -71,7 +72,10 @@ export class JobWorker {
   add(settings: WorkSettings): void {
     const { name } = settings;
     if (this.#stopping)
-      throw new HoldfastError('stopped', `${name}: this process has stopped running jobs`);
+      throw new HoldfastError(
+        'stopped',
+        `${name}: this process has stopped running jobs: register handlers before the stop`,
+      );
     if (this.#queues.has(name))
       throw invalid(`${name} already has a handler in this process: register only one`);
     this.#queues.set(name, new WorkedQueue(this.#host, settings, this.#pump));
@@ -116,7 +120,8 @@ export class JobWorker {
     this.#cancelPump?.();
     for (const queue of this.#queues.values()) queue.cancelTimers();
     if (this.#ended.some(([, , outcome]) => outcome === 'done')) {
-      this.#warn('stop', 'the cluster could not record that jobs are done, so they will run again');
+      const text = 'this process stops before the cluster has confirmed that some jobs are done';
+      this.#warn('stop', `${text}, so they may run again: handlers must be idempotent`);
     }
     await this.#session?.close({ timeout: CLOSE_MS }).catch(() => undefined);
   }
@@ -151,7 +156,7 @@ export class JobWorker {
         const isUseless = this.#stopping !== undefined && !this.#isInDoubt && !this.#ended.length;
         if (isUseless || signal.aborted) break;
         if (failures > 0)
-          this.#warn('wait', `jobs are paused until the cluster responds: ${messageOf(error)}`);
+          this.#warn('wait', `jobs are paused, and this process retries: ${messageOf(error)}`);
         await pause(backoffMs(RETRY, failures++), environment, signal);
       }
     }
@@ -216,10 +221,9 @@ export class JobWorker {
       try {
         if (this.#stopping === undefined) queue.received(claims, session, revision);
       } catch (error) {
-        this.#warn(
-          `wait ${name}`,
-          `the jobs of ${name} cannot run in this process: ${messageOf(error)}`,
-        );
+        const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
+        const remedy = claims.error?.code === 'state-full' ? FREE_MEMORY : '';
+        this.#warn(`wait ${name}`, `${text}. ${remedy}The worker retries automatically`);
       }
       for (const claim of claims.runs) this.#start(queue, session, claim);
     }

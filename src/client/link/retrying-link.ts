@@ -291,7 +291,8 @@ export class RetryingLink implements Link {
   #restored(clusterId: string): void {
     this.#connector.level = 0;
     const news = `the cluster was restored from a backup, as ${clusterId}`;
-    const error = new HoldfastError('connection-lost', `${news}: it may not include this write`);
+    const text = `${news}: it may not include this write, so read before you repeat the write`;
+    const error = new HoldfastError('connection-lost', text);
     for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
     this.#renewalLink?.close();
     for (const listener of this.#restoreListeners) listener();
@@ -392,7 +393,8 @@ export class RetryingLink implements Link {
     }
     const rejection = call.lastRejection;
     if (rejection === undefined) {
-      return new HoldfastError('timeout', `no response ${within}`);
+      const remedy = 'see `holdfast status`, or raise `timeout`';
+      return new HoldfastError('timeout', `no response ${within}: ${remedy}`);
     }
     const code = finalCode(rejection);
     const options = { cause: rejection, fields: rejection.fields };

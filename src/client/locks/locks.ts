@@ -175,7 +175,8 @@ export class Locks implements HoldHost {
     const timeoutMs = deadlineMs - environment.now();
     const cancel = environment.setTimer(timeoutMs, () => {
       const text = `the cluster has not confirmed the last release of lock '${textOf(name)}'`;
-      end.end(new HoldfastError('timeout', `${text} within ${Math.ceil(timeoutMs)} ms`));
+      const remedy = 'see `holdfast status`, and try again';
+      end.end(new HoldfastError('timeout', `${text} within ${Math.ceil(timeoutMs)} ms: ${remedy}`));
     });
     try {
       return await end.race(entering);
@@ -212,7 +213,8 @@ export class Locks implements HoldHost {
   unlock(place: QueueEntryRef, acting: ActingSession, options?: CallOptions): Promise<unknown> {
     const { name, session, token } = place;
     if (this.#calls.sessions.isLeftToCluster(session)) {
-      const message = `lock '${textOf(name)}' was lost with session ${session}, which expires`;
+      const lost = `lock '${textOf(name)}' was lost with session ${session}`;
+      const message = `${lost}: the cluster releases it after the session's TTL and the lock-delay`;
       return Promise.reject(new HoldfastError('session-expired', message));
     }
     const command = { type: 'unlock', name, session, token } as const;

@@ -134,7 +134,7 @@ export class MapAccess {
   }
 
   noSuchMap(): HoldfastError {
-    const message = `there is no map '${this.name}': it was never opened, or dropped`;
+    const message = `there is no map '${this.name}': it was dropped or never opened. Open it first`;
     return new HoldfastError('no-such-map', message);
   }
 

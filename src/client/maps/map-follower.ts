@@ -86,5 +86,6 @@ function closedHere(): HoldfastError {
 
 function internal(cause: unknown): HoldfastError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  return new HoldfastError('internal', `cannot watch the map for changes: ${why}`, { cause });
+  const text = `cannot watch the map for changes: ${why}; open the map again`;
+  return new HoldfastError('internal', text, { cause });
 }

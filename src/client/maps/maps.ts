@@ -188,7 +188,10 @@ export class Maps {
 }
 
 function lateError(): HoldfastError {
-  return new HoldfastError('timeout', 'the map was still being opened or detached');
+  return new HoldfastError(
+    'timeout',
+    'the map was still being opened or detached: try again, or raise `timeout`',
+  );
 }
 
 function callOptions({ timeout, signal }: CallOptions): CallOptions {

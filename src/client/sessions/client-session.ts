@@ -15,6 +15,8 @@ import { knownOptions } from '../values/option-names.ts';
 import { renewLeases, timeLeft } from './renewals.ts';
 import type { Renewable, RenewalRequest, Renewals } from './renewals.ts';
 
+const REOPEN = 'Its locks and ephemeral keys are lost: take them again in a new session';
+
 /** Acquires a lock for `options.session`. Locks are a higher layer, which provides this. */
 export type LockCall = (name: Key, options: LockOptions) => Promise<Lock>;
 
@@ -174,12 +176,12 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   /**
-   * Returns a note to append to the `session-expired` error, if the event loop was blocked for a
-   * large part of the TTL.
+   * Returns the remedy for the `session-expired` error. It names a blocked event loop, if that took
+   * a large part of the TTL.
    */
   #stallNote(): string {
     const stallMs = this.#calls.environment.stallSince?.(this.#renewedAtMs) ?? 0;
-    if (stallMs < this.ttlMs / RENEWALS_PER_TTL) return '';
+    if (stallMs < this.ttlMs / RENEWALS_PER_TTL) return `. ${REOPEN}`;
     return (
       `: the event loop of this process was blocked for ${Math.round(stallMs)} ms. ` +
       'Split long synchronous work, move it to a worker, or choose a longer ttl'
@@ -203,7 +205,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     const why = this.#trapsExits
       ? ''
       : ', or a table entry linked to it was removed (see trapExits)';
-    const message = `session ${this.id} was closed on the cluster${why}`;
+    const message = `session ${this.id} was closed on the cluster${why}. ${REOPEN}`;
     this.#lose(new HoldfastError('session-expired', message));
     this.#clock.endedOnCluster(this.id);
   }
@@ -211,7 +213,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   /** Ends the session because the client has moved to a restored cluster, which has no sessions. */
   lostInRestore(): void {
     const message = `session ${this.id} ended when the cluster was restored from a backup`;
-    this.#lose(new HoldfastError('session-expired', message));
+    this.#lose(new HoldfastError('session-expired', `${message}. ${REOPEN}`));
     this.#clock.endedOnCluster(this.id);
   }
 

@@ -70,7 +70,7 @@ export class ForeignDeadline {
   check(): void {
     if (!this.hasPassed) return;
     const text = `session ${this.#session} may have ended: this client saw no renewal in time`;
-    this.#watch?.end(new HoldfastError('session-expired', text));
+    this.#watch?.end(new HoldfastError('session-expired', `${text}. Treat its locks as lost`));
   }
 
   async #read(call: CallDeadline): Promise<void> {

@@ -48,7 +48,7 @@ function textIn(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch (cause) {
-    throw invalid('the value is not UTF-8 text', cause);
+    throw invalid('the value is not UTF-8 text: read it with `codecs.bytes`', cause);
   }
 }
 
@@ -94,7 +94,8 @@ const bytesCodec: Codec<Uint8Array> = {
 const textCodec: Codec<string> = {
   encode: (value) => {
     if (typeof value !== 'string') throw invalid(`the value is a ${typeof value}: it must be text`);
-    if (LONE_SURROGATE.test(value)) throw invalid('half of a surrogate pair has no UTF-8');
+    if (LONE_SURROGATE.test(value))
+      throw invalid('half of a surrogate pair has no UTF-8: use `toWellFormed()`, or store bytes');
     return encoder.encode(value);
   },
   decode: textIn,
@@ -134,7 +135,8 @@ function schemaCodec<T>(schema: AnySchema<T>): Codec<T> {
     // Check that the value survives a round trip. Standard Schema cannot reverse a transform, so
     // the transform would run again on each read.
     if (isDeepStrictEqual(jsonIn(jsonBytes(decode(bytes), true)), jsonIn(bytes))) return bytes;
-    throw unusableSchema(new Error('it changes a value each time, so values cannot be read back'));
+    const why = 'its transform changes a value again on each read';
+    throw unusableSchema(new Error(`${why}. Remove the transform, or use \`z.codec\` of zod 4`));
   };
   return { encode, decode };
 }

@@ -9,7 +9,8 @@
  * object, unless `undefinedIsAbsent`.
  */
 export function jsonText(value: unknown, undefinedIsAbsent = false): string {
-  if (ArrayBuffer.isView(value)) throw new TypeError('it is bytes in another form');
+  if (ArrayBuffer.isView(value))
+    throw new TypeError('it is binary data: use a plain Uint8Array, or base64 text');
   const json = JSON.stringify(value, undefinedIsAbsent ? rejectExceptUndefined : reject);
   if (json === undefined) throw new TypeError(`it is ${typeof value}`);
   return json;

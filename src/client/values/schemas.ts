@@ -38,7 +38,7 @@ export function parseWith<T>(schema: AnySchema<T>, value: unknown): Checked<T> {
   if (isPromise(outcome)) {
     // Avoid an unhandled rejection: zod 3 returns a rejected promise if a check throws.
     outcome.catch(() => undefined);
-    throw new Error('a check waits for a promise or throws, and values are checked synchronously');
+    throw new Error('a check waits for a promise or throws: use only synchronous checks');
   }
   if (outcome.issues === undefined) return { type: 'value', value: outcome.value };
   return { type: 'invalid', issues: valueIssues(outcome.issues), cause: outcome };

@@ -163,7 +163,10 @@ export class ClientHashTree implements HashTree {
         await pause(backoffMs(POLL_BACKOFF, round), environment, all.signal);
         if (all.signal?.aborted === true) throw abortError(all.signal, 'the comparison');
         if (environment.now() < all.deadlineMs) return;
-        throw new HoldfastError('timeout', `${node} did not list its keys in time`);
+        throw new HoldfastError(
+          'timeout',
+          `${node} did not list its keys in time: raise the timeout`,
+        );
       },
     };
   }

@@ -167,7 +167,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       .after(
         Math.max(0, deadline.deadlineMs - environment.now()),
         environment,
-        () => new HoldfastError('timeout', late),
+        () => new HoldfastError('timeout', `${late}: keep reading the watch, or raise \`timeout\``),
       );
     const waiting = new Promise<number>((resolve, reject) => {
       this.#awaitProgress({ revision, resolve, reject }, end.signal);

@@ -252,7 +252,8 @@ export class ReplicaProcess {
     if (isNew) {
       const state = discovery.restore === undefined ? 'with no data' : 'from the backup';
       const text = `no cluster was found, so this replica has bootstrapped a new one ${state}`;
-      environment.log('warn', `${text}: ${this.replica.clusterId}`);
+      const remedy = 'If that is unexpected, see docs/operators/runbooks/lost-replicas.md';
+      environment.log('warn', `${text}: ${this.replica.clusterId}. ${remedy}`);
     }
     return served;
   }

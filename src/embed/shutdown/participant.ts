@@ -67,7 +67,8 @@ export class Participant {
     if (node instanceof ThreadNode) this.#times = node.stopTimes;
     this.#drains = new Drains(node, (error) => {
       this.hasFailed = true;
-      this.log.write('error', `the service has failed to drain: ${messageOf(error)}`);
+      const next = 'The shutdown continues. Fix the drain function that threw';
+      this.log.write('error', `the service has failed to drain: ${messageOf(error)}. ${next}`);
     });
     if (this.settings.drain !== undefined) this.#drains.add(this.settings.drain);
     void node.stopped.then(() => (this.#node = undefined));

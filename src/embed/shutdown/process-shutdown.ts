@@ -114,7 +114,8 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
   });
   const limitMs = Math.min(Math.max(...all.map((one) => one.limitMs)), MAX_TIMER_MS);
   setTimeout(() => {
-    for (const { log } of all) log.write('error', `the shutdown has not ended in ${limitMs} ms`);
+    const text = `the shutdown has not ended in ${limitMs} ms, so the process exits now`;
+    for (const { log } of all) log.write('error', `${text}. Check for a hung disk or handler`);
     process.exit(EXIT_FAILED);
   }, limitMs);
   for (const { log } of all) log.write('info', `the process is shutting down: ${request}`);

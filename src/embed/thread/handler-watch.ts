@@ -50,7 +50,8 @@ export class HandlerWatch {
     if (role !== 'leader' || membership?.voters.length === 1) return;
     this.#transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
-    this.#node.log('warn', `${what}, so it cannot run effect handlers: transferring leadership`);
+    const next = 'transferring leadership. Split long synchronous work, or move it to a worker';
+    this.#node.log('warn', `${what}, so it cannot run effect handlers: ${next}`);
     // A failed transfer is retried after `AGAIN_MS`.
     this.#node.transfer().catch(() => undefined);
   }

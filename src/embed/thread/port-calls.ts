@@ -172,7 +172,6 @@ export class BlockingCalls<Theirs extends Functions<Theirs>> {
 }
 
 export function threadEnded(): HoldfastError {
-  return new HoldfastError('stopped', "the node's worker thread has exited", {
-    outcome: 'unknown',
-  });
+  const text = "the node's worker thread has exited: `node.stopped` has the reason, if it failed";
+  return new HoldfastError('stopped', text, { outcome: 'unknown' });
 }

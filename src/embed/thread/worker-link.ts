@@ -124,7 +124,7 @@ export class WorkerLink {
       // A Worker that is stuck in a native call does not exit, so nothing waits for that.
       this.#worker.unref();
       void this.#worker.terminate();
-      this.#end(new HoldfastError('timeout', text));
+      this.#end(new HoldfastError('timeout', `${text}: check what blocked it`));
     });
   }
 
@@ -177,7 +177,7 @@ export class WorkerLink {
     const what = isFull
       ? "ran out of memory: raise maxOldGenerationSizeMb in the Worker's resourceLimits"
       : cause === undefined
-        ? `exited with code ${exitCode}`
+        ? `exited with code ${exitCode}: look for process.exit() or terminate() of the Worker`
         : `failed: ${messageOf(cause)}`;
     return new HoldfastError('internal', `the thread of the node ${what}`, { cause });
   }

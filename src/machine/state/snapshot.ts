@@ -14,7 +14,7 @@
  * A snapshot with entries of a SortedMap has version 2, which release 0.2.0 rejects. One with
  * effect notes has version 3, and is written from level 4 on.
  */
-import { HoldfastError, NewerFormatError } from '../../base/index.ts';
+import { HoldfastError, NewerFormatError, REPLACE_STORE } from '../../base/index.ts';
 import { lastSize, sealedJson } from './json.ts';
 import { keySize, type SortedKey } from './sorted-key.ts';
 import { plainKeySize, type CapturedPage, type Table } from './table.ts';
@@ -244,5 +244,7 @@ function fill(table: MapTable, entries: unknown, sizeOfKey: (key: never) => numb
 }
 
 function corrupt(why: string, cause?: unknown): HoldfastError {
-  return new HoldfastError('corrupt-data', `the snapshot cannot be read: ${why}`, { cause });
+  const found = `the saved state of a state machine is damaged (${why})`;
+  const text = `${found}. If it comes from a backup, use another backup. ${REPLACE_STORE}`;
+  return new HoldfastError('corrupt-data', text, { cause });
 }

@@ -366,7 +366,8 @@ function sizeOf(value: unknown): number {
  * a state and its restored successor, would share that object.
  */
 function notNew(what: string): HoldfastError {
-  return new HoldfastError('invalid-argument', `state: each call must return ${what} of its own`);
+  const text = `state: each call must return ${what} of its own: create it inside \`state\``;
+  return new HoldfastError('invalid-argument', text);
 }
 
 function mismatch(name: string, kind: string): HoldfastError {
