@@ -220,13 +220,14 @@ export class Lifecycle {
       await markOutdated(store, this.#outdatedBy).catch((error: unknown) => {
         environment.log(
           'error',
-          `cannot mark the store as out of date, so delete it: ${messageOf(error)}`,
+          `cannot mark the store as out of date: ${messageOf(error)}. ` +
+            'Move it aside, and do not start a node on it again',
         );
       });
     }
     for (const part of [transport, store]) {
       await part.close().catch((error: unknown) => {
-        environment.log('warn', `closing failed: ${messageOf(error)}`);
+        environment.log('warn', `closing failed: ${messageOf(error)}. The node stops anyway`);
       });
     }
   }

@@ -1,6 +1,8 @@
 /** A replica's rate-limited log lines about lasting conditions. */
 import type { Environment, LogLevel } from '../node/index.ts';
 
+const KEEPS_TRYING = 'This replica keeps trying; see docs/operators/runbooks/lost-replicas.md';
+
 /** How long a replica is not ready before it logs a warning. An ordinary start takes less. */
 const WARN_AFTER_MS = 8_000;
 const HAND_OVER_WARN_MS = 3_000;
@@ -37,19 +39,25 @@ export class Notices {
 
   waits(reason: string, forMs: number): void {
     if (forMs < WARN_AFTER_MS) return;
-    const line = `not ready after ${seconds(forMs)}: ${reason}`;
+    const line = `not ready after ${seconds(forMs)}: ${reason}. ${KEEPS_TRYING}`;
     this.#log('waits', WAITS_AGAIN_MS, 'warn', line);
   }
 
   handsOver(passedMs: number, forMs: number): void {
     if (passedMs < HAND_OVER_WARN_MS) return;
-    const line = `stopping: waiting up to ${seconds(forMs)} (handOver) for a replacement`;
+    const line =
+      `stopping: waiting up to ${seconds(forMs)} (handOver) for a replacement, ` +
+      'which is another replica that takes over the role of this one';
     this.#log('handsOver', Infinity, 'warn', line);
   }
 
   handOverFailed(forMs: number): void {
-    const line = `no replacement within ${seconds(forMs)}: it stops, but stays a member`;
-    this.#environment.log('warn', `${line}. If all members stop, only their stores keep the data`);
+    const line =
+      `no replacement within ${seconds(forMs)}: no other replica has taken over, so this one ` +
+      'stops, but stays a member. If all members stop, only their stores keep the data. Unless ' +
+      'you are stopping the whole service, start a new replica, and raise handOver if it needs ' +
+      'longer to receive the data';
+    this.#environment.log('warn', line);
   }
 
   repeat(level: LogLevel, line: string): void {

@@ -452,7 +452,9 @@ export class Replica {
     this.#isOver = true;
     this.#cancelTimer();
     const settle = (): void => {
-      this.#settleReady(why ?? new HoldfastError('stopped', 'it was stopped before it was ready'));
+      this.#settleReady(
+        why ?? new HoldfastError('stopped', 'this replica was stopped before it was ready'),
+      );
       this.#settleEnded(why);
     };
     const closed = this.#slot.close(isRemoved).then(() => edit && this.#host.editStore(edit));

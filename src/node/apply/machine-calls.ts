@@ -68,7 +68,10 @@ export class MachineCalls {
     } catch (error) {
       this.#mayReadAhead = false;
       const text = `readAhead of the state machine threw: ${messageOf(error)}`;
-      this.#environment.log('warn', `${text}. It is not called again`);
+      this.#environment.log(
+        'warn',
+        `${text}. It is not called again. No command is lost, but correct that method`,
+      );
     }
   }
 
@@ -143,7 +146,7 @@ export class MachineCalls {
   #rejected(entry: Entry, error: unknown): HoldfastError {
     if (stopsNode(error)) throw applyFailure(entry.index, error, this.#skips.withCurrentPart());
     const text = `the state machine threw at log index ${entry.index}: ${messageOf(error)}`;
-    this.#environment.log('error', text);
+    this.#environment.log('error', `${text}. The node continues; check \`apply\` for a bug`);
     return new HoldfastError('invalid-command', text, { cause: error });
   }
 

@@ -174,7 +174,7 @@ export class Autopilot implements AutopilotCalls {
       const isLost = state === 'dead' || state === 'replaced';
       if (role !== 'voter' || !isLost || voters.includes(id)) continue;
       const text = `the voter ${id} at ${address} is gone without a graceful stop: removing it`;
-      this.#options.environment.log('warn', text);
+      this.#options.environment.log('warn', `${text}. Check why that process ended`);
     }
     return true;
   }

@@ -35,7 +35,8 @@ export function checkConfiguration(
       throw new HoldfastError('configuration-mismatch', `${text}; ${advice}`);
     }
     // A peer list that names only this node counts as no list, so it gets no warning.
-    return others.length === 0 ? [] : [`${text}; this node uses the stored members`];
+    const effect = 'this node uses the stored members. Update the list before its next start';
+    return others.length === 0 ? [] : [`${text}; ${effect}`];
   }
   return ids.flatMap((other) => {
     const listed = peers.get(other);
@@ -43,6 +44,6 @@ export function checkConfiguration(
     // This node's own address may differ without a warning, since it does not dial itself.
     if (other === id || listed === undefined || listed === address) return [];
     const text = `the peer list has ${other} at ${listed}, but the membership has it at ${address}`;
-    return [`${text}: this node tries both addresses`];
+    return [`${text}: this node tries both addresses. Correct the list if it is out of date`];
   });
 }

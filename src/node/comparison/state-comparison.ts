@@ -92,7 +92,8 @@ export class StateComparisons {
     const compared = request.onlyEntries
       ? await this.#compareEntries({ ...request, deadline })
       : await this.#compareAll({ ...request, deadline });
-    if (compared.diverged) environment.log('warn', differencesText(compared));
+    const effect = 'nodes may serve different data until you run `holdfast verify --repair`';
+    if (compared.diverged) environment.log('warn', `${effect}: ${differencesText(compared)}`);
     return compared;
   }
 

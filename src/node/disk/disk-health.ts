@@ -6,6 +6,9 @@ import { DiskLatency } from './disk-latency.ts';
 import type { DiskWriter } from './disk-writer.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
+const RETRIES = 'The node retries by itself: free some space, or check the disk';
+const AVOIDS_LEADING = 'This node avoids leading until its disk is fast again: check the disk';
+
 /** A disk counts as healthy again after it has been fast for this many times `slowWriteMs`. */
 const RECOVERY_FACTOR = 5;
 /**
@@ -67,7 +70,7 @@ export class DiskHealth {
     this.#slowAt = this.#runtime.environment.now();
     const what = error.code === 'disk-full' ? 'the disk is full' : 'the disk is failing';
     this.#reason = `${what}: ${error.message}`;
-    this.#runtime.environment.log('error', this.#reason);
+    this.#runtime.environment.log('error', `${this.#reason}. ${RETRIES}`);
     // Step down without a transfer, which would wait for appends that a broken disk cannot do.
     this.#dropLeadership();
   }
@@ -107,7 +110,8 @@ export class DiskHealth {
     this.#slowAt = now;
     if (this.#reason !== undefined) return;
     this.#reason = `a durable write took longer than ${this.#runtime.settings.slowWriteMs} ms`;
-    this.#runtime.environment.log('warn', `${this.#reason} (${Math.round(tookMs)} ms so far)`);
+    const text = `${this.#reason} (${Math.round(tookMs)} ms so far)`;
+    this.#runtime.environment.log('warn', `${text}. ${AVOIDS_LEADING}`);
     this.#handOver(now);
   }
 

@@ -25,7 +25,8 @@ export class DiskLatency {
     const slowMs = settings.slowWriteMs * SLOW_SHARE;
     if (!this.#isSlow && this.#averageMs > slowMs) {
       this.#isSlow = true;
-      environment.log('warn', `slow disk: a durable write takes ${this.#text()}`);
+      const remedy = 'The node keeps working; check what else uses its disk, or use a faster one';
+      environment.log('warn', `slow disk: a durable write takes ${this.#text()}. ${remedy}`);
     } else if (this.#isSlow && this.#averageMs < slowMs / 2) {
       this.#isSlow = false;
       environment.log('info', `the disk is fast again: a durable write takes ${this.#text()}`);

@@ -93,7 +93,8 @@ export class EntryReader {
       return;
     }
     // The Raft core asks only once, so the request is retried until it succeeds.
-    if (!this.#logged.has(request)) this.#runtime.environment.log('warn', text);
+    const line = `${text}. The node retries by itself; if the error persists, check its disk`;
+    if (!this.#logged.has(request)) this.#runtime.environment.log('warn', line);
     this.#logged.add(request);
     this.#unreadable.push(request);
   }

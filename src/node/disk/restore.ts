@@ -72,9 +72,19 @@ export function restoreError(error: unknown): HoldfastError {
   // Avoid a false `corrupt-data`: an operator who sees it deletes the store.
   const otherwise = comesFromProcess(error) ? 'internal' : 'corrupt-data';
   const code = error instanceof HoldfastError ? error.code : otherwise;
-  const remedy = error instanceof MalformedBytesError ? `. ${REPLACE_STORE}` : '';
+  const remedy = code === 'corrupt-data' ? remedyFor(error) : '';
   const text = `the snapshot cannot be restored: ${messageOf(error)}${remedy}`;
   return new HoldfastError(code, text, { cause: error });
+}
+
+function remedyFor(error: unknown): string {
+  if (error instanceof MalformedBytesError) return `. ${REPLACE_STORE}`;
+  // Holdfast's own errors have their remedy. Others come from the user's `restore`.
+  if (error instanceof HoldfastError) return '';
+  return (
+    ". If the state machine's code has changed, start with the earlier code. If not, the " +
+    `snapshot in this node's store may be damaged. ${REPLACE_STORE}`
+  );
 }
 
 async function* chunksOf(

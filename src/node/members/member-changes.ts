@@ -182,7 +182,9 @@ export class MemberChanges implements LeaderService {
       case 'notCaughtUp':
         return reject('the learner has not caught up with the log yet: try again later');
       case 'invalid':
-        return reject('the change is not a valid membership');
+        return reject(
+          'the change is not a valid membership: compare it with `holdfast member list`',
+        );
       default:
         return unreachable(reason);
     }

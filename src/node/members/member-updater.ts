@@ -54,7 +54,9 @@ export class MemberUpdater {
 
   #demote(membership: Membership, id: NodeId): boolean {
     const { voters, learners, promotable, members } = membership;
-    const text = `${id} lost its store ${members[id]!.storeId}: a learner until it catches up`;
+    const text =
+      `${id} lost its store ${members[id]!.storeId}: a learner until it catches up. ` +
+      'It then becomes a voter again by itself';
     return this.#propose('warn', text, {
       voters: voters.filter((other) => other !== id),
       learners: [...learners, id],

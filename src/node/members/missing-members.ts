@@ -128,7 +128,8 @@ export class MissingMembers {
       this.#absent.set(id, absence);
       if (now < absence.warnAt) continue;
       absence.warnAt = now + NEXT_WARNING_MS;
-      environment.log('warn', `${this.#silence(id, now - absence.since)}: ${this.#left()}`);
+      const text = `${this.#silence(id, now - absence.since)}: ${this.#left()}`;
+      environment.log('warn', `${text}. Check that ${id} runs and can be reached`);
     }
   }
 

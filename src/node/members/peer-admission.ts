@@ -222,7 +222,7 @@ export class PeerAdmission {
     // replaces it.
     if (recorded === abandonedStoreId(present.storeId)) return undefined;
     if (this.#hooks.isLeader() && this.#hooks.isSilent(peer.id)) return undefined;
-    return `duplicate node id: another node called ${peer.id} is connected`;
+    return `duplicate node id: another node called ${peer.id} is connected; give each its own id`;
   }
 }
 

@@ -190,7 +190,8 @@ export class SnapshotReceiver {
     if (this.#staging !== staging) return;
     this.#staging = undefined;
     const text = `the snapshot at ${staging.meta.index} was not installed: ${messageOf(error)}`;
-    this.#runtime.environment.log('warn', text);
+    const remedy = "The leader sends it again; if the error persists, check this node's disk";
+    this.#runtime.environment.log('warn', `${text}. ${remedy}`);
     // A store that fails once may fail again, so the retry is delayed.
     if (staging.pending !== undefined) this.#respondLater(staging.pending, 0);
   }

@@ -214,7 +214,8 @@ export class SnapshotSaver {
     } catch (error) {
       if (!this.#hasLoggedSizeError) {
         const text = `snapshotBytes of the state machine threw: ${messageOf(error)}`;
-        this.#runtime.environment.log('warn', `${text}. It counts as 0`);
+        const effect = 'It counts as 0, which only affects when snapshots are taken';
+        this.#runtime.environment.log('warn', `${text}. ${effect}: correct that getter`);
       }
       this.#hasLoggedSizeError = true;
       return 0;

@@ -107,7 +107,9 @@ export class StateRepair {
       if (raft.role !== 'leader') return this.#hold();
       if (index !== this.#suspectIndex || raft.transfer(from).type !== 'started') return;
       this.#askAt = this.#after(Math.min(RETRY_TIMEOUTS, 2 ** ++this.#transfers));
-      const why = 'a state machine has diverged on this node, but not on that one';
+      const why =
+        'a state machine has diverged on this node, but not on that one. ' +
+        'See docs/operators/runbooks/diverged-machine.md';
       return this.#runtime.environment.log('warn', `transferring leadership to ${from}: ${why}`);
     }
     if (from === raft.leader) this.#isStartOver = true;

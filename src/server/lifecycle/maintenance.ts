@@ -66,7 +66,7 @@ export class Maintenance {
       if (this.#isInterrupted) this.#endQuarantine();
       return;
     }
-    environment.log('info', 'its reinstallation was interrupted: continuing');
+    environment.log('info', 'the repair that resyncs this node was interrupted: continuing');
     const reinstalled = this.maintain('reinstall', RESUMED);
     this.#resumed = reinstalled;
     const over = (): void => {
@@ -75,14 +75,16 @@ export class Maintenance {
     reinstalled.then(over, (error: unknown) => {
       over();
       const why = messageOf(error);
-      environment.log('warn', `its reinstallation cannot continue yet: ${why}`);
+      const remedy = 'The node retries by itself';
+      environment.log('warn', `the repair of this node cannot continue yet: ${why}. ${remedy}`);
     });
   }
 
   async maintain(action: MaintainAction, options: CallOptions): Promise<void> {
     // An operator who repeats the request gets the result of the resumed reinstall.
     if (action === 'reinstall' && this.#resumed !== undefined) return await this.#resumed;
-    if (this.#reinstalling) throw rejected('it is being reinstalled already');
+    if (this.#reinstalling)
+      throw rejected('it is being reinstalled already; wait until it has rejoined');
     switch (action) {
       case 'quarantine':
         this.#isInterrupted = false;
@@ -106,7 +108,7 @@ export class Maintenance {
     const { node, service } = this.#server.instance;
     const { membership, role } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
-    if (others.length === 0) throw rejected('it is the only voter');
+    if (others.length === 0) throw rejected('it is the only voter; add another first');
     service.quarantine(QUARANTINE);
     if (role === 'leader') {
       try {

@@ -189,7 +189,8 @@ class Server implements RunningServer {
       // Ignore the error if `stop` has interrupted the start.
       if (this.#stopping !== undefined) return;
       const why = startError(error, undefined);
-      this.#environment.log('error', `it could not be reinstalled: ${why.message}`);
+      const text = `this node could not be reinstalled: ${why.message}`;
+      this.#environment.log('error', `${text}. It stops: remove the cause, and start it again`);
       this.#instance.service.close();
       this.#fail(why);
     }

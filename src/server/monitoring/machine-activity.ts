@@ -66,12 +66,18 @@ export class MachineActivity implements HostedObserver {
 
   timerLost(machine: string, why: string): void {
     this.#failedTimers.add(machine);
-    this.#warn('a timer was discarded, because its command failed', () => byteStringToUtf8(why));
+    this.#warn(
+      'a timer was discarded, because its command failed',
+      () => `${byteStringToUtf8(why)}. Remove the cause, and set the timer again`,
+    );
   }
 
   timerPostponed(machine: string, why: string): void {
     this.#failedTimers.add(machine);
-    this.#warn('a timer is postponed', () => byteStringToUtf8(why));
+    this.#warn(
+      'a timer is postponed',
+      () => `${byteStringToUtf8(why)}. The timer is retried automatically`,
+    );
   }
 
   deadLetter(machine: string, id: string, { isEffect, error = '' }: TimerHeader): void {
@@ -91,7 +97,8 @@ export class MachineActivity implements HostedObserver {
       );
     } else {
       const what = `machine ${machine} cannot migrate to version ${version}`;
-      this.#environment.log('warn', `${what}: ${error}`);
+      const remedy = 'Correct `migrate`: it runs again once every node was restarted';
+      this.#environment.log('warn', `${what}: ${error}. ${remedy}`);
     }
   }
 

@@ -365,7 +365,7 @@ export class WatchHub {
 
   #authorize(watcher: Watcher): boolean {
     if (watcher.isAllowed()) return true;
-    this.#end(watcher, 'stopped', 'the client may no longer read the watched range');
+    this.#end(watcher, 'stopped', 'the client may no longer read the watched range: ask an admin');
     return false;
   }
 
