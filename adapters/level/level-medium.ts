@@ -165,7 +165,9 @@ export class LevelMedium implements BlockMedium {
     if (state === 'store') return [];
     await this.#write([this.#put(recordKey('identity'), identity)]);
     endCreation(path, LAYOUT);
-    return state === 'absent' ? [] : ['an interrupted creation of the store was started again'];
+    return state === 'absent'
+      ? []
+      : ['an interrupted creation of the store was started again: no action is needed'];
   }
 
   /**

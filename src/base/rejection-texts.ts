@@ -6,6 +6,7 @@
 const SEE_LEVEL = '`holdfast level` shows what the cluster waits for';
 const CLIENT_BUG = 'the client has a bug or an incompatible release: please report it';
 const CHECK_RELEASES = 'check that client and node run compatible releases';
+const MORE_MEMORY = 'give the nodes more memory (--max-old-space-size, maxStateBytes)';
 
 const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^this login has ended, or was taken away:/, 'the credential expired or was revoked:'],
@@ -37,7 +38,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^unacknowledged answers /, 'unacknowledged responses '],
   [/, and (\d+) is in force(\. `holdfast status`[\w ]+)$/, ', but version $1 is active$2'],
   [/: it begins once every node was started with it(\. [\w `]+)$/, ': start all nodes with it$1'],
-  [/\. Commands that make it smaller are carried out$/, '. Delete data, or give them more memory'],
+  [/\. Commands that make it smaller are carried out$/, `. Delete data, or ${MORE_MEMORY}`],
   [
     /^the command cannot be carried out yet: [a-z ]+ level (\d+), this one is at (\d+)/,
     `the command needs cluster level $1, but the cluster is at level $2: ${SEE_LEVEL}`,
@@ -79,6 +80,41 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^map "[^"]*" of revision \d+ was dropped: [\w ]+$/, '$&; open the map again'],
   [/^there is no quota for keys that begin with "[^"]*"$/, '$&: see `holdfast quota list`'],
   [/^history does not reach back so far: [\w ]+$/, '$&; choose a later time'],
+  [
+    /^(queue .+): the nodes are short of memory for the state$/,
+    "$1 cannot be created, because the cluster's data have reached their memory limit: " +
+      `delete data, or ${MORE_MEMORY}. The worker retries by itself`,
+  ],
+  [
+    /^(the nodes are short of memory for the state, and) its (next job is large: delete data)$/,
+    `$1 the queue's $2, or ${MORE_MEMORY}. The worker retries by itself`,
+  ],
+  [/^the nodes are short of memory for results, [\w ()]+$/, `$&; delete data, or ${MORE_MEMORY}`],
+  [
+    /^(machine "[^"]*": )?a request of jobs has an invalid [\w ]+$/,
+    `$&; correct that argument, or ${CHECK_RELEASES}`,
+  ],
+  [/^(machine "[^"]*": )?only the leader may sweep jobs$/, `$&; ${CLIENT_BUG}`],
+  [
+    /^"[^"]*" is in use as [\w ]+, not as [\w ]+$/,
+    '$&; use the same options for this name everywhere, or another name',
+  ],
+  [
+    /^session \d+ is no longer in the queue of lock "[^"]*" with token \d+: it was removed$/,
+    '$&; stop any work that the lock protects, and acquire the lock again',
+  ],
+  [/^session \d+ is not open for this login: [\w ,]+ logged in$/, '$&; open a new session'],
+  [/^there is no map "[^"]*": it was never opened, or dropped$/, '$&; opening the map creates it'],
+  [/^map "[^"]*": it was created with \w+ \w+, not \w+$/, '$&; open it with its original options'],
+  [
+    /^sequence \d+ was acknowledged \(all up to \d+ are\)$/,
+    '$&, so the result of this write is no longer stored: read the data before you repeat it',
+  ],
+  [
+    /^an operator had this command skipped \([\w-]+\)$/,
+    '$&, so it was not applied: do not send it again until the cause is fixed. ' +
+      'See docs/operators/runbooks/failing-entry.md',
+  ],
 ];
 
 /** Returns the text to show for a rejection. Any other message is returned as it is. */

@@ -10,8 +10,9 @@ export class WrongProgramError extends HoldfastError {
 
   constructor(lack: string) {
     const remedy =
-      'Start the node with the program of the other nodes, or, if they have dropped the machine ' +
-      'since, once more with its last one. Its data is unchanged';
+      'Start the node with the program of the other nodes. If they have dropped the state ' +
+      'machine since, start the node once more with the program that it ran last. ' +
+      'Its data is unchanged';
     super('wrong-version', `${lack}. ${remedy}`);
     this.lack = lack;
   }

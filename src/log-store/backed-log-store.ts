@@ -101,7 +101,7 @@ export class BackedLogStore implements LogStore {
         compactThrough: undefined,
       });
       summary = new LogSummary();
-      repaired.push(conflict);
+      repaired.push(`${conflict}. The snapshot replaces these entries: no action is needed`);
     }
     const empty = emptyLog(snapshot?.index ?? 0);
     const log =

@@ -65,7 +65,8 @@ export function writeFailure(kind: string, error: unknown): HoldfastError {
 
 /** The error for a failed read. It does not imply that the stored data are damaged. */
 export function readFailure(kind: string, error: unknown): HoldfastError {
-  const message = `reading from the ${kind} store failed: ${messageOf(error)}`;
+  const remedy = 'check the disk, and see docs/operators/runbooks/triage.md';
+  const message = `reading from the ${kind} store failed: ${messageOf(error)}; ${remedy}`;
   return new HoldfastError('disk-failed', message, { cause: error });
 }
 

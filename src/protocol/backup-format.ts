@@ -163,7 +163,7 @@ export class BackupDecoder {
     const version = new ByteReader(bytes, MAGIC.length).u32();
     if (version !== FORMAT_VERSION) {
       const text = `a backup of format version ${version}; this version reads ${FORMAT_VERSION}`;
-      throw new HoldfastError('wrong-version', text);
+      throw new HoldfastError('wrong-version', `${text}: use the release that took the backup`);
     }
     this.#advance(OPENING_BYTES);
     return true;

@@ -15,17 +15,21 @@ export interface AdmissionQuestion {
   readonly admit: (peer: PeerIdentity) => string | undefined;
 }
 
+const CHECK_PEERS = "check the nodes' ids and peer addresses";
+
 /** Returns why the two nodes may not be connected, or undefined. Both sides use the same rules. */
 export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
   const { own, peer, expected } = question;
   if (own.clusterName !== peer.clusterName) {
     const reason = `cluster '${peer.clusterName}' is not this one, '${own.clusterName}'`;
-    return { code: 'wrong-cluster', reason };
+    const remedy = "check the nodes' cluster names and peer addresses";
+    return { code: 'wrong-cluster', reason: `${reason}: ${remedy}` };
   }
   if (own.clusterId !== '' && peer.clusterId !== '' && own.clusterId !== peer.clusterId) {
     const reason =
       `wrong cluster: cluster id ${peer.clusterId} is not this cluster's, ` + own.clusterId;
-    return { code: 'wrong-cluster', reason };
+    const remedy = "check the nodes' peer addresses and data directories";
+    return { code: 'wrong-cluster', reason: `${reason}: ${remedy}` };
   }
   if (peer.id === own.id) {
     // The peer has this node's id, so it is rejected in any case. Still call `admit`, because this
@@ -35,7 +39,7 @@ export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
   }
   if (expected !== undefined && peer.id !== expected.id) {
     const reason = `'${expected.id}' expected at ${expected.address}, but '${peer.id}' responded`;
-    return { code: 'configuration-mismatch', reason };
+    return { code: 'configuration-mismatch', reason: `${reason}: ${CHECK_PEERS}` };
   }
   const reason = question.admit(peer);
   return reason === undefined ? undefined : { code: 'configuration-mismatch', reason };
@@ -48,7 +52,9 @@ export function recheckPeer(own: PeerIdentity, peer: PeerIdentity): Rejection | 
 
 function sameId(own: PeerIdentity, peer: PeerIdentity): string {
   if (own.storeId === peer.storeId && own.storeId !== '') {
-    return `duplicate node id '${own.id}': this node reached itself at ${peer.address}`;
+    const what = `this node reached itself at ${peer.address}`;
+    return `duplicate node id '${own.id}': ${what}; ${CHECK_PEERS}`;
   }
-  return `duplicate node id '${own.id}': ${peer.address} and ${own.address} both use it`;
+  const what = `${peer.address} and ${own.address} both use it`;
+  return `duplicate node id '${own.id}': ${what}; give each node its own id`;
 }

@@ -86,7 +86,8 @@ export function damageIn(name: 'ca' | 'cert', input: string | Uint8Array): strin
     if (!CERTIFICATE_LABEL.test(label)) continue;
     count += certificates.length;
     const isDamaged = certificates.length === 0 ? label !== '' : isTruncated(der);
-    if (isDamaged) return `tls.${name} is truncated or damaged in its certificate ${count + 1}`;
+    if (isDamaged)
+      return `tls.${name} is truncated or damaged in its certificate ${count + 1}: copy it again`;
   }
   return undefined;
 }
@@ -106,7 +107,8 @@ function isTruncated(der: Buffer): boolean {
 /** Returns a warning if the text seems to have a certificate outside the blocks that count. */
 export function ignoredIn(name: keyof TlsInput, input: string | Uint8Array): string | undefined {
   if (!ENCODED.test(parse(input).ignored)) return undefined;
-  const cause = 'it is not PEM, or has other text before BEGIN on the same line';
+  const cause =
+    'it is not PEM, or has other text before BEGIN on the same line; correct or remove it';
   return `tls.${name} has a ${name === 'key' ? name : 'certificate'} that is ignored: ${cause}`;
 }
 

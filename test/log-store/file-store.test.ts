@@ -58,7 +58,9 @@ test('[LOG-505] file: a write that was cut off is dropped, and the next takes it
     fs.writeFileSync(mark.replace(directory, image), acknowledged);
     overwrite(segmentsOf(image)[0]!, 'the last write', 4, new Uint8Array(10));
     const { store: again, recovered } = await rig.recover(image);
-    assert.deepEqual(recovered.repaired, ['an incomplete last write was dropped']);
+    assert.deepEqual(recovered.repaired, [
+      'an incomplete last write was dropped: after a crash this needs no action',
+    ]);
     await assertLog(again, entries(1, 3));
     await writeOneByOne(again, 4, 5);
     await again.close();

@@ -134,7 +134,10 @@ async function keepsItsFraming(rig: Rig): Promise<void> {
   await store.close();
   const [file, offsets = []] = between(original, needleOf('1'), needleOf('2')) ?? [];
   if (file === undefined) {
-    rig.gaps.push('damage between records, because the files do not hold entries as they are');
+    rig.gaps.push(
+      'damage between records, because the files do not hold entries as they are. ' +
+        'That is expected if the store compresses or encrypts them',
+    );
     return;
   }
   const name = relative(original, file);

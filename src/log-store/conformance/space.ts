@@ -72,12 +72,19 @@ async function freesSpace(rig: Rig, garbage: Garbage, limitBytes: number): Promi
   await rig.assertOnlyCurrentSnapshot(store);
   const isOver = (): boolean => rounds >= MIN_ROUNDS && (hasFreed() || rounds * MIB >= limitBytes);
   while (!isOver()) await write();
-  if (bytesIn(directory) === 0) rig.gaps.push('freeing of space, because the directory is empty');
+  if (bytesIn(directory) === 0)
+    rig.gaps.push(
+      'freeing of space, because the store has no data in the directory given to it. ' +
+        'If it keeps them elsewhere, check yourself that it frees space',
+    );
   if (hasFreed()) return;
   const held = Math.round(bytesIn(directory) / MIB);
   await reopen();
   if (hasFreed()) {
-    rig.gaps.push(`whether an open store frees the space of ${garbage.what}: only a restart did`);
+    rig.gaps.push(
+      `whether an open store frees the space of ${garbage.what}: only a restart did. ` +
+        'Check yourself that a store that stays open does not grow without bound',
+    );
     return;
   }
   const method = garbage.methods[rig.hasDriver(store) ? 0 : 1];

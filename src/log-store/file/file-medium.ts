@@ -4,11 +4,11 @@
  */
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { HoldfastError, messageOf } from '../../base/index.ts';
+import { HoldfastError } from '../../base/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
 import { makeDirectory, syncNames, dataDirectoryError } from '../directory.ts';
-import { corruptDataError, writeFailure } from '../errors.ts';
+import { corruptDataError, readFailure, writeFailure } from '../errors.ts';
 import { lockPath, type PathLock } from '../lock/path-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
 import { ScanPauses } from '../scan-pauses.ts';
@@ -101,7 +101,7 @@ export class FileMedium implements BlockMedium {
     const state = directoryState(this.#path, LAYOUT);
     const repaired = state === 'store' ? await this.#recover() : await this.#create(identity);
     return state === 'unfinished'
-      ? ['an interrupted creation of the store was started again']
+      ? ['an interrupted creation of the store was started again: no action is needed']
       : repaired;
   }
 
@@ -141,7 +141,9 @@ export class FileMedium implements BlockMedium {
       throw writeFailure(this.kind, error);
     }
     if (this.#lock?.mayHaveFormerOwner === true) await this.#fenceFormerOwner();
-    return isTorn ? ['an incomplete last write was dropped'] : [];
+    return isTorn
+      ? ['an incomplete last write was dropped: after a crash this needs no action']
+      : [];
   }
 
   /**
@@ -268,8 +270,7 @@ export class FileMedium implements BlockMedium {
     try {
       return location.segment.read(location.at, location.length);
     } catch (error) {
-      const message = `reading from the file store failed: ${messageOf(error)}`;
-      throw new HoldfastError('disk-failed', message, { cause: error });
+      throw readFailure('file', error);
     }
   }
 

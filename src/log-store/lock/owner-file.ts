@@ -249,7 +249,7 @@ export class OwnerFile {
     if (found?.text.slice(0, -COUNT_DIGITS - 1) === this.#text) return undefined;
     if (found !== undefined) return this.#takenBy();
     const text = `${this.#path} is missing: the files of this store were deleted or moved away`;
-    return new HoldfastError('disk-failed', text);
+    return new HoldfastError('disk-failed', `${text}. See docs/operators/runbooks/lost-nodes.md`);
   }
 
   /** Stops the heartbeat, and removes the owner file if this process still owns it. Idempotent. */

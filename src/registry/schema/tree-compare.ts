@@ -182,7 +182,7 @@ function notComparable(reason: Exclude<TreeState['type'], 'ready'>, side: TreeSi
   const what = {
     not_built: 'is not built: lock or update the trees',
     ongoing_update: 'is being built or rehashed: try again',
-    not_locked: 'is not locked, so its keys cannot be listed',
+    not_locked: 'is not locked, so its keys cannot be listed: lock the trees first',
   };
   return new TreeNotComparable(reason, side, `the ${side} hash tree ${what[reason]}`);
 }

@@ -191,7 +191,8 @@ export class InboundStreams {
         }
         livenessCheck.over();
         if (reason === undefined) return;
-        handlers.notice(`closed the connection of peer '${peer.id}' from ${remote}: ${reason}`);
+        const what = `closed the connection of peer '${peer.id}' from ${remote}`;
+        handlers.notice(`${what}: ${reason}; a running peer reconnects by itself`);
       },
     });
   }

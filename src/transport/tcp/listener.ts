@@ -117,7 +117,9 @@ export class Listener implements Acceptor {
     const rule = "this port requires one signed by the cluster's CA";
     const reason = `your certificate ${fault}: ${rule}`;
     const page = `${reason}\n${BROWSER_REMEDY}\n`;
-    connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);
+    connection.reject(
+      `closed a connection from ${host}: TLS failed: its certificate ${fault}; ${rule}`,
+    );
     if (socket instanceof TLSSocket && socket.alpnProtocol === 'h2') {
       // `http` is set here: the port offers `h2` only if it has an HTTP handler.
       this.#options.http?.(socket, page);

@@ -46,7 +46,8 @@ export interface OutboundOptions {
   readonly lost: (cause: 'closed' | 'overflow') => void;
 }
 
-const HAS_DUPLICATE = 'another process with a copy of this store is connected';
+const HAS_DUPLICATE =
+  'another process with a copy of this store is connected: run only one of the two';
 
 type State =
   | { readonly type: 'stopped' }
@@ -179,7 +180,8 @@ export class OutboundStream {
     const bytes = encodePeerMessage(state.writer, message, state.version);
     if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
     this.#notice.log(
-      `${this.#name()}: dropped a ${message.type} longer than ${limits.maxFrameBytes} bytes`,
+      `${this.#name()}: dropped a ${message.type} longer than ${limits.maxFrameBytes} bytes: ` +
+        'keep commands and their results below that size',
     );
   }
 
@@ -189,7 +191,10 @@ export class OutboundStream {
 
   #overflowed(): void {
     const { maxQueueBytes, lost, environment } = this.#options;
-    this.#notice.log(`${this.#name()}: ${maxQueueBytes} bytes waiting, dropping further messages`);
+    this.#notice.log(
+      `${this.#name()}: ${maxQueueBytes} bytes waiting, dropping further messages. ` +
+        'Raft resends log entries by itself; if this persists, check that peer and the network',
+    );
     // Defer the callback: `send` runs inside the node's main loop, which must not be re-entered.
     environment.defer(() => lost('overflow'));
   }
@@ -399,7 +404,7 @@ export class OutboundStream {
   }
 
   #retryLater(reason: string, delayMs: number = this.#nextDelayMs()): void {
-    this.#notice.log(`${this.#name()}: ${reason}`);
+    this.#notice.log(`${this.#name()}: ${reason}; this node retries the connection`);
     const cancelTimer = this.#options.environment.setTimer(delayMs, () => this.#dial());
     this.#state = { type: 'waiting', cancelTimer };
     if (!this.#wasOpen) return;
