@@ -83,11 +83,11 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [
     /^(queue .+): the nodes are short of memory for the state$/,
     "$1 cannot be created, because the cluster's data have reached their memory limit: " +
-      `delete data, or ${MORE_MEMORY}. The worker retries by itself`,
+      `delete data, or ${MORE_MEMORY}`,
   ],
   [
     /^(the nodes are short of memory for the state, and) its (next job is large: delete data)$/,
-    `$1 the queue's $2, or ${MORE_MEMORY}. The worker retries by itself`,
+    `$1 the queue's $2, or ${MORE_MEMORY}`,
   ],
   [/^the nodes are short of memory for results, [\w ()]+$/, `$&; delete data, or ${MORE_MEMORY}`],
   [

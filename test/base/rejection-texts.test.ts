@@ -59,7 +59,7 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ['session 9 cannot be the peer of an edge: it has not been opened yet', 'id of an open session'],
   ['session 3 has 9 edges and unacknowledged notices: the limit is 7', '9 links, monitors and'],
   ['expected the counts of calls of effects', 'an incompatible release: please report it'],
-  ['queue mails: the nodes are short of memory for the state', 'The worker retries by itself'],
+  ['queue mails: the nodes are short of memory for the state', 'cannot be created'],
   ['"s" is in use as 1 of 3 permits, not as exclusive', 'use the same options'],
   ['sequence 4 was acknowledged (all up to 5 are)', 'read the data before you repeat it'],
   ['an operator had this command skipped (1207-0-9f3a61c4)', 'do not send it again'],

@@ -1,4 +1,5 @@
 /** A worker's view of one queue: whether it is declared, and when to ask the cluster for jobs. */
+import { shownRejection } from '../../base/index.ts';
 import { QUEUE_PREFIX, type JobClaims, type WantedJobs } from '../../registry/schema/index.ts';
 import { nextRun } from '../schedules/schedules.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
@@ -65,7 +66,7 @@ export class WorkedQueue {
     this.#onRegistered();
     this.#plan = undefined;
     this.#wakeIn(RETRY_MS);
-    if (error !== undefined) throw new Error(error.message);
+    if (error !== undefined) throw new Error(shownRejection(error.message));
     if (this.#session !== session) void this.#watch(session, revision + 1);
     if (dateRequest !== undefined) {
       const { serial, cron, timeZone, after } = dateRequest;

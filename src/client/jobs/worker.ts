@@ -19,7 +19,6 @@ const MAX_ENDED = 250;
 const CLOSE_MS = 1_000;
 /** The least time between two warnings of one kind about one queue. */
 const WARN_AGAIN_MS = 60_000;
-const FREE_MEMORY = 'Delete keys or jobs, or give the nodes a larger heap (--max-old-space-size). ';
 
 /** Errors that only a new client can overcome. The worker gives up once they have lasted. */
 const FINAL: ReadonlySet<string> = new Set(['wrong-cluster', 'not-logged-in']);
@@ -222,8 +221,7 @@ export class JobWorker {
         if (this.#stopping === undefined) queue.received(claims, session, revision);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
-        const remedy = claims.error?.code === 'state-full' ? FREE_MEMORY : '';
-        this.#warn(`wait ${name}`, `${text}. ${remedy}The worker retries automatically`);
+        this.#warn(`wait ${name}`, `${text}. The worker retries automatically`);
       }
       for (const claim of claims.runs) this.#start(queue, session, claim);
     }

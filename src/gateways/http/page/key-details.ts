@@ -224,8 +224,7 @@ const HEX = 'The value is not plain text. It is shown as bytes in hexadecimal.';
 
 function rejectionText(error: unknown): string {
   if (error instanceof NoResponse) {
-    const text = 'The node did not respond, so the change may have been applied, or may still be.';
-    return `${text} Check the key before you try again.`;
+    return 'The node did not respond, so the change may have been applied, or may still be.';
   }
   if (!(error instanceof Rejection)) throw error;
   return `Not saved: ${error.message}`;
