@@ -159,3 +159,16 @@ test('[LOCK-173] close leaves no lock of acquire whose unlock has failed', async
   await time.until(registry.close());
   assert.deepEqual((await time.until(another().locks())).locks, []);
 });
+
+test('[LOCK-211] a put with lock that is called during a close takes no lock', async () => {
+  const { time, registry, another } = harness();
+  await time.until(registry.put('opens', 'the own session'));
+  const session = await time.until(registry.openSession());
+  const closing = registry.close();
+  const put = failure(registry.put('k', 'v', { session, lock: true }));
+  await time.until(closing);
+  const { code, outcome } = await time.until(put);
+  await time.advance(100);
+  assert.deepEqual([code, outcome], ['closed', 'not-applied']);
+  assert.deepEqual(await time.until(another().lockQueue('k')), []);
+});

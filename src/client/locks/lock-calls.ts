@@ -199,6 +199,8 @@ export class LockCalls {
 
   /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
   put(command: PutCommand, ref: SessionRef | undefined, deadline: CallDeadline): Promise<Applied> {
+    // `close` would not wait for its result, and so not release its lock.
+    if (this.#isClosed) this.locks.throwIfClosing();
     const put = (acting: ActingSession): Promise<Applied> => this.#put(command, acting, deadline);
     return this.locks.work.add(this.#inSession(ref, deadline, put));
   }
