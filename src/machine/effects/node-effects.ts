@@ -36,7 +36,7 @@ export async function handleOnce<E>(machine: object, parts: HandlingParts<E>): P
   if (handled.has(machine)) {
     throw new HoldfastError(
       'invalid-argument',
-      'this node already has an effect handler: abort its signal first',
+      'this node already has an effect handler: abort its signal first, and await its promise',
     );
   }
   handled.add(machine);
