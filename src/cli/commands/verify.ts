@@ -158,7 +158,7 @@ async function highestRevision(client: HoldfastClient, options: VerifyOptions): 
   const levels = (await client.status()).map(({ status }) => status?.level?.level ?? 0);
   if (!supports(Math.max(...levels), 'netDigests')) return 0;
   const now = await verifyWithProgress(client, { ...options, quick: true, maxDifferences: 0 });
-  checkCompared(now, 'no machine was accepted, since');
+  checkCompared(now, 'the repair is not finished, since');
   return Math.max(...now.members.map(({ revision = 0 }) => revision));
 }
 

@@ -157,7 +157,7 @@ function* askBoth(query: TreeQuery): Asking<ResponsePair> {
       'unequal_index',
       undefined,
       `the local tree is at index ${local.index}, the remote one at ${remote.index}: lock or ` +
-        'update them first',
+        'update them first, with `hashTree.lock` or `hashTree.update`',
     );
   }
   return responses;

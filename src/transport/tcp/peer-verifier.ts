@@ -24,7 +24,8 @@ import type { PeerCertificates } from './options.ts';
 
 /** The tolerated clock skew: a join token may be dated this far in the future. */
 const MAX_SKEW_MS = 300_000;
-const TO_ADMIT = 'give the peer a certificate that does, or a token from `holdfast member token`';
+const TO_ADMIT =
+  'give the rejected node a certificate that does, or a token from `holdfast member token`';
 const TO_JOIN = 'see `holdfast member add` and `holdfast member token`';
 
 /** A connection to a peer. */
