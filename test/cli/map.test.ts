@@ -39,7 +39,7 @@ test('[CLI-71] map list shows every map, also those that programs created', asyn
   const list = `workers\tpersist=false\tprune=true\trevision=${createRevision}\n`;
   assert.equal(await ok('map', 'list'), list);
   assert.match(await ok('map', 'list', '-w', 'table'), /NAME +PERSIST[^]*workers +false +true/);
-  await rejected(2, /map "workers" prunes/, 'map', 'put', 'workers', 'two', '{}');
+  await rejected(2, /"workers" has the option `prune`/, 'map', 'put', 'workers', 'two', '{}');
   const session = await registry.openSession();
   await ok('map', 'put', 'workers', 'two', '{}', '--session', String(session.id));
   assert.deepEqual(await workers.fetch('two'), {});
