@@ -32,7 +32,7 @@ test('[API-772] a codec takes any Standard Schema', () => {
 
 test('[API-772] a schema that cannot work is rejected with the reason', () => {
   const doubling = codecs.schema(z.number().transform((n) => 2 * n));
-  assert.throws(() => doubling.encode(1), { code: 'invalid-argument', message: /read back/ });
+  assert.throws(() => doubling.encode(1), { code: 'invalid-argument', message: /on each read/ });
   const waiting = codecs.schema(z.number().refine(() => Promise.resolve(true)));
   assert.throws(() => waiting.encode(1), { code: 'invalid-argument', message: /promise/ });
   const older = { _def: {}, parse: String } as never;
