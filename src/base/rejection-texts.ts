@@ -5,7 +5,9 @@
  */
 const SEE_LEVEL = '`holdfast level` shows what the cluster waits for';
 const CLIENT_BUG = 'the client has a bug or an incompatible release: please report it';
+const MALFORMED = `the cluster rejected a malformed internal request; ${CLIENT_BUG} (detail: $&)`;
 const CHECK_RELEASES = 'check that client and node run compatible releases';
+const TOO_MANY_WRITES = 'this client has too many writes in flight';
 const MORE_MEMORY = 'give the nodes more memory (--max-old-space-size, maxStateBytes)';
 
 const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
@@ -22,20 +24,57 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     /^nobody could change rights any more: (`.*`) .*/,
     'this would leave no admin with a credential that never expires: $1 adds one',
   ],
-  [/^(a token cannot replace) a login with .*/, '$1 a credential that it was created with'],
+  [
+    /^a token cannot replace a login with .*/,
+    'cannot replace this token: the client is logged in with it, or with a token created from ' +
+      'it, so the new token would be revoked too. Log in with a password or certificate, and retry',
+  ],
+  [/^(there is no|users, roles,) login(?=s and| of user| with the id)/, '$1 credential'],
+  [/^(users, roles, credentials and quotas) of/, '$1 would take'],
+  [/^(there may be \d+) logins/, '$1 credentials'],
+  [/^(there may be \d+) grants/, '$1 permissions'],
+  [/^there may be (?=\d)/, 'there may be at most '],
+  [/^the name (".*") in certificates stands for/, 'the certificate name $1 authenticates'],
+  [/^a grant of names above/, 'the key or prefix of a permission is longer than'],
   [/^a grant allows nothing$/, 'a permission must allow read, write or lock'],
   [/^a grant (from .*) has no names$/, 'a permission $1 has an empty range'],
   [
     /^a user's name has no colon, unlike (.*)/,
     `a colon in the user name $1 needs cluster level 4: ${SEE_LEVEL}`,
   ],
-  [/^(lock .*: session \d+) has no place (with token \d+;[\w ]+)$/, '$1 is not in its queue $2'],
-  [/: only a break ends its lock-delay$/, ': wait for its lock-delay to end, or break the lock'],
+  [/^a (\w+)'s name has (1 to [\w ,]+), unlike /, 'a $1 name must have $2; got '],
+  [
+    /^(lock .*: session \d+) has no place (with token \d+;[\w ]+)$/,
+    '$1 neither holds it nor waits for it $2',
+  ],
+  [/^(lock .*): (token \d+) is not its holder's(;[\w ]+)$/, '$1 is not held with fencing $2$3'],
+  [
+    /^(lock .*) was lost with (session \d+): only a break ends its lock-delay$/,
+    '$1 cannot be released, because $2 of its holder has ended: wait until its `lockDelay` has ' +
+      'passed, or use `holdfast lock-break`',
+  ],
+  [
+    /^(session \d+) is in the queue of (.*) already: it must leave (before it asks [\w ]+)$/,
+    '$1 already holds or waits for lock $2: it must release the lock $3',
+  ],
+  [/^(session \d+) is over, (so [\w ']+)$/, '$1 has ended, $2: acquire the lock again'],
+  [/^a lock held (\w+) has no permits [\w ]+$/, '$1 locks take neither `permits` nor `limit`'],
+  [/^(permits must be from 1 to) the limit, not (\d+) of (\d+)$/, '$1 the limit of $3, not $2'],
+  [/^the (authors|users) of \d+ [\w ]+: at most \d+ at once$/, 'cannot look up $&'],
+  [/(?<=^queue .*) dead here\. /, ' failed jobs in this queue. '],
+  [/\. Put tenants into the data of jobs$/, '. Let several kinds of jobs share one queue'],
+  [/^("[^"]*" threw: key ".*"): (name its prefix in `writes`[\w ]+)$/, '$1 is not writable: $2'],
+  [/^(machine "[^"]*": this command is internal:) only [\w ]+$/, '$1 clients may not send it'],
   [/ needs a session to act for$/, ' needs a session'],
   [/^a map is (opened|detached) (from )?for a session$/, 'a map cannot be $1 without a session'],
   [/ prunes, so (entries belong to sessions: [\w ]+)$/, ' has the option `prune`, so its $1'],
   [/(: it expired, was closed, or never) was$/, '$1 existed'],
-  [/^unacknowledged answers /, 'unacknowledged responses '],
+  [/^unacknowledged answers /, `${TOO_MANY_WRITES}: unacknowledged responses `],
+  [/^sequence (?=\d+ is more than \d+ \(maxWindow\))/, `${TOO_MANY_WRITES}: sequence number `],
+  [
+    /^(sequence \d+ arrived after [\w ]+|the write follows [\w ,]+)(: send that one first)?$/,
+    "this client's writes reached the cluster out of order ($1), so this one was rejected: retry",
+  ],
   [/, and (\d+) is in force(\. `holdfast status`[\w ]+)$/, ', but version $1 is active$2'],
   [/: it begins once every node was started with it(\. [\w `]+)$/, ': start all nodes with it$1'],
   [/\. Commands that make it smaller are carried out$/, `. Delete data, or ${MORE_MEMORY}`],
@@ -63,20 +102,14 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     'locking the hash trees needs a session',
   ],
   // These lack a next step.
-  [
-    /^(machine "[^"]*": )?expected (the counts|at most) [\w ]+ (effects|dead letters)$/,
-    `malformed internal command: $&; ${CLIENT_BUG}`,
-  ],
-  [/^(machine "[^"]*": )?an acknowledgement is a list of ids of effects$/, `$&; ${CLIENT_BUG}`],
-  [
-    /^(a sequence number needs a session|acknowledged \d+ must be below [\w ']+)$/,
-    `$&; ${CLIENT_BUG}`,
-  ],
-  [
-    /^(this hash of a password has [\w ,]+|a \w+ is checked by hashes of \d+ bytes)$/,
-    `$&; ${CLIENT_BUG}`,
-  ],
-  [/^(a batch cannot contain a batch|\w+ cannot be part of a batch)$/, `$&; ${CLIENT_BUG}`],
+  [/^("[^"]*" threw: )?expected (the counts|at most) [\w ]+ (effects|dead letters)$/, MALFORMED],
+  [/^("[^"]*" threw: )?an acknowledgement is a list of ids of effects$/, MALFORMED],
+  [/^"[^"]*" threw: (propose commands|query) through `use\(node\)`$/, MALFORMED],
+  [/^(version 0 of "[^"]*"|only the leader may sweep jobs)$/, MALFORMED],
+  [/^(a sequence number needs a session|acknowledged \d+ must be below [\w ']+)$/, MALFORMED],
+  [/^(this hash of a password has [\w ,]+|a \w+ is checked by hashes of \d+ bytes)$/, MALFORMED],
+  [/^(a batch cannot contain a batch|\w+ cannot be part of a batch)$/, MALFORMED],
+  [/^key ".*" is reserved: keys that [^:]+ (registry's own|unlock only)$/, '$&; use another key'],
   [/^map "[^"]*" of revision \d+ was dropped: [\w ]+$/, '$&; open the map again'],
   [/^there is no quota for keys that begin with "[^"]*"$/, '$&: see `holdfast quota list`'],
   [/^history does not reach back so far: [\w ]+$/, '$&; choose a later time'],
@@ -90,14 +123,10 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     `$1 the queue's $2, or ${MORE_MEMORY}`,
   ],
   [/^the nodes are short of memory for results, [\w ()]+$/, `$&; delete data, or ${MORE_MEMORY}`],
-  [
-    /^(machine "[^"]*": )?a request of jobs has an invalid [\w ]+$/,
-    `$&; correct that argument, or ${CHECK_RELEASES}`,
-  ],
-  [/^(machine "[^"]*": )?only the leader may sweep jobs$/, `$&; ${CLIENT_BUG}`],
+  [/^a request of jobs has an invalid [\w ]+$/, `$&; correct that argument, or ${CHECK_RELEASES}`],
   [
     /^"[^"]*" is in use as [\w ]+, not as [\w ]+$/,
-    '$&; use the same options for this name everywhere, or another name',
+    'lock $&; use the same options for this name everywhere, or another name',
   ],
   [
     /^session \d+ is no longer in the queue of lock "[^"]*" with token \d+: it was removed$/,
@@ -115,6 +144,9 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     '$&, so it was not applied: do not send it again until the cause is fixed. ' +
       'See docs/operators/runbooks/failing-entry.md',
   ],
+  // These come last, because patterns above match the replicated beginning.
+  [/^(this cluster has no |result of \d+ bytes from )?machine "/, '$1state machine "'],
+  [/^"[^"]*" threw: /, 'state machine $&'],
 ];
 
 /** Returns the text to show for a rejection. Any other message is returned as it is. */

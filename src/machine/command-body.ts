@@ -26,5 +26,6 @@ export function requestOf<S extends object, I, C, R, Q, A, E, V>(
 function checkMinVersion(needs: number, version: number): number {
   if (Number.isSafeInteger(needs) && needs >= 1 && needs <= version) return needs;
   const rule = `it is a whole number from 1 to the definition's version, which is ${version}`;
-  throw new HoldfastError('invalid-argument', `needs returned ${String(needs)}: ${rule}`);
+  const text = `the state machine's function needs returned ${String(needs)}: ${rule}`;
+  throw new HoldfastError('invalid-argument', text);
 }

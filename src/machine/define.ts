@@ -79,41 +79,34 @@ export function defineStateMachine<
   checkKnownOptions('defineStateMachine', options, NAMES);
   const { name, version = 1, state, apply, command, needs, writes = [] } = options;
   if (typeof state !== 'function' || typeof apply !== 'function') {
-    throw new HoldfastError(
-      'invalid-argument',
+    throw invalidDefinition(
       'a state machine needs the functions state and apply, such as `state: () => ({ count: 0 })`',
     );
   }
   if (command !== undefined && typeof command['~standard']?.validate !== 'function') {
-    throw new HoldfastError(
-      'invalid-argument',
-      'command takes a schema, such as one of zod 4, or `ofType()`',
-    );
+    throw invalidDefinition('command takes a schema, such as one of zod 4, or `ofType()`');
   }
   if (!Number.isSafeInteger(version) || version < 1) {
-    throw new HoldfastError(
-      'invalid-argument',
-      `version ${version}: it must be a whole number from 1`,
-    );
+    throw invalidDefinition(`version ${version}: it must be a whole number from 1`);
   }
   if (needs !== undefined && typeof needs !== 'function') {
     const rule = 'needs must be a function that returns the version that a command needs';
-    throw new HoldfastError('invalid-argument', rule);
+    throw invalidDefinition(rule);
   }
   if (options.internal !== undefined && typeof options.internal !== 'function') {
     const rule =
       'internal must be a function that returns true for commands that clients may not send';
-    throw new HoldfastError('invalid-argument', rule);
+    throw invalidDefinition(rule);
   }
   checkMigrations(options.migrate, version);
   if (!Array.isArray(writes)) {
-    throw new HoldfastError('invalid-argument', 'writes must be a list of prefixes');
+    throw invalidDefinition('writes must be a list of the key prefixes that `apply` may write');
   }
   writes.forEach((prefix) => encodePrefix(prefix));
   if (name !== undefined && !(typeof name === 'string' && NAME.test(name))) {
     const rule =
       'it must have 1 to 64 letters, digits, "-", "_" and ".", and begin with a letter or digit';
-    throw new HoldfastError('invalid-argument', `name ${JSON.stringify(name)}: ${rule}`);
+    throw invalidDefinition(`name ${JSON.stringify(name)}: ${rule}`);
   }
   return {
     name,
@@ -137,5 +130,9 @@ function checkMigrations(migrate: object | undefined, version: number): void {
   if (typeof migrate === 'object' && migrate !== null && Object.entries(migrate).every(isStep))
     return;
   const rule = `it must map versions to functions, from 2 to \`version\`, which is ${version}`;
-  throw new HoldfastError('invalid-argument', `migrate: ${rule}, such as { 2: (state) => {...} }`);
+  throw invalidDefinition(`migrate: ${rule}, such as { 2: (state) => {...} }`);
+}
+
+function invalidDefinition(rule: string): HoldfastError {
+  return new HoldfastError('invalid-argument', `defineStateMachine: ${rule}`);
 }

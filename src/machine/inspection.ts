@@ -103,8 +103,9 @@ function encode<S extends object, I, C, R, Q, A, E, V>(
   if (isPromise(request)) {
     // The promise is abandoned, so avoid an unhandled rejection.
     request.catch(() => undefined);
-    const remedy = 'propose the command from a program that has the definition';
-    throw new HoldfastError('invalid-argument', `the machine's schema is asynchronous: ${remedy}`);
+    const text = 'its command schema is asynchronous, so a node cannot validate the command';
+    const remedy = 'propose it from a program that imports the state machine';
+    throw new HoldfastError('invalid-argument', `${text}: ${remedy}`);
   }
   return { base64: Buffer.from(request.body).toString('base64'), needs: request.needs };
 }

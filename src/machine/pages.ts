@@ -85,6 +85,7 @@ function keysIn(cursor: unknown): readonly SortedKey[] {
     keys.forEach((key) => checkKey(key));
     return keys;
   } catch (cause) {
-    throw new HoldfastError('invalid-argument', '`after` takes the `next` of a page', { cause });
+    const text = '`after` must be the cursor that the previous page returned as `next`';
+    throw new HoldfastError('invalid-argument', text, { cause });
   }
 }

@@ -206,7 +206,7 @@ export class UnknownRequestError extends MalformedBytesError {
   readonly id: number;
 
   constructor(tag: number, id: number) {
-    super(`release ${RELEASE} does not know requests of type ${tag}: upgrade this node`);
+    super(`the node's release ${RELEASE} does not know requests of type ${tag}: upgrade the node`);
     this.name = 'UnknownRequestError';
     this.id = id;
   }

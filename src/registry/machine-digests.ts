@@ -112,7 +112,9 @@ export class MachineDigests {
   describe(machine: ByteString, level: number): string {
     const index = this.diverged.get(machine)!;
     if (this.lacked.has(index) || machine === REGISTRY) {
-      const why = this.lacked.has(index) ? 'lacks the migration' : 'has a machine that diverged';
+      const why = this.lacked.has(index)
+        ? 'lacks the migration of a state machine'
+        : 'has a state machine that diverged from the leader';
       const what = 'so it serves neither keys nor locks: revisions and fencing tokens may differ';
       const runbook = 'docs/operators/runbooks/diverged-machine.md';
       return `this node ${why} at log index ${index}, ${what}. See ${runbook}`;
@@ -120,13 +122,13 @@ export class MachineDigests {
     const [leaders, own] = this.runtimes.get(machine) ?? [];
     const cause =
       leaders !== undefined && leaders !== own
-        ? `that node ran Node.js ${leaders} and this one runs Node.js ${own}, which changes the ` +
+        ? `the leader ran Node.js ${leaders} and this one runs Node.js ${own}, which changes the ` +
           'results of functions such as `Math.pow`'
         : '`apply` depends on a clock, on randomness or on the version of Node.js';
     const how = supports(level, 'freshSnapshots') ? '' : ' with an empty data directory';
     return (
-      `machine ${machine} diverged from the leader at log index ${index}, so this node does ` +
-      `not serve it. Likely causes: ${cause}; or \`apply\` was changed without a new ` +
+      `state machine ${machine} diverged from the leader at log index ${index}, so this node ` +
+      `does not serve it. Likely causes: ${cause}; or \`apply\` was changed without a new ` +
       '`version`. If another node serves the machine, give all nodes the same deterministic ' +
       `code and the same Node.js, then restart this node${how}: it gets the leader's state, ` +
       'whose results clients have received. If none does, restart with the earlier code and ' +

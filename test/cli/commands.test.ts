@@ -295,7 +295,8 @@ test('[CLI-14] with -w json errors are JSON too', async () => {
   });
   assert.deepEqual(await failing('unlock', 'free', '--session', '1', '--token', '1'), {
     code: 'not-held',
-    message: 'lock "free": session 1 is not in its queue with token 1; nobody holds it',
+    message:
+      'lock "free": session 1 neither holds it nor waits for it with token 1; nobody holds it',
     outcome: 'not-applied',
     exitCode: 1,
     advice: '`holdfast locks NAME` shows the session and token of the holder',

@@ -87,7 +87,7 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const again = await machine('drop', 'orders');
   assert.match(
     again.stderr,
-    / no-such-machine: machine "orders" was dropped\. A new machine needs/,
+    / no-such-machine: state machine "orders" was dropped\. A new machine needs/,
   );
   await cluster.nodes[2]!.stop();
   const late = await machine('drop', 'queue', '--yes', '--timeout', '2s');

@@ -163,7 +163,7 @@ test('[SM-855] the message names another version of Node.js', async () => {
   pretend('99.0.0');
   await cluster.restart('b', edited).finally(() => pretend(version));
   await cluster.order(10);
-  const words = `that node ran Node.js ${own} and this one runs Node.js 99`;
+  const words = `the leader ran Node.js ${own} and this one runs Node.js 99`;
   assert.match(await cluster.messageOf('b'), new RegExp(words));
   await cluster.restart('b', right);
   await cluster.isHealthy([11]);

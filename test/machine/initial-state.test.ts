@@ -15,9 +15,12 @@ class Users extends Map<string, number> {
   version = 1;
 }
 
-const notKept =
-  /^state: it returned an object of the class \w+, whose contents are not kept\. Return an object/;
-const accessor = /^state: 'double' is a getter or setter, and not kept: compute it in `apply`/;
+const notKept = new RegExp(
+  '^defineStateMachine: state: it returned an object of the class \\w+, whose contents ' +
+    'are not kept\\. Return an object',
+);
+const accessor =
+  /^defineStateMachine: state: 'double' is a getter or setter, and not kept: compute it in `apply`/;
 const nested = /^state\.users: .* is no plain object but StateMap\. Properties are JSON values, S/;
 
 const rejected: Readonly<Record<string, readonly [() => object, RegExp]>> = {

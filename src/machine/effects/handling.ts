@@ -15,7 +15,9 @@ const LAST_REPORTS_MS = 2_000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
 /** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
-  'state-full': 'The state is full: retry or discard dead letters, or give the nodes more memory',
+  'state-full':
+    'The state is full: retry or discard dead letters (see `holdfast machine --help`), or give ' +
+    'the nodes more memory',
   'invalid-command': 'Dead letters need cluster level 4: see `holdfast level`',
 };
 
@@ -130,8 +132,8 @@ function warningIfRejected(report: ReportFailures, warn: (text: string) => void)
       if (remedy !== undefined && !hasWarned && failures.some(({ isLast }) => isLast)) {
         hasWarned = true;
         warn(
-          'effects without attempts left stay pending, and cannot become dead letters yet. ' +
-            remedy,
+          'the `effects` handler failed its last attempt for some side effects. They stay ' +
+            `pending until the cluster can move them to its dead-letter queue. ${remedy}`,
         );
       }
       throw error;

@@ -106,8 +106,11 @@ export class EffectRunner<E> {
     this.#isHeld = losses > 0 && (heldMs === 0 || (heldMs < limitMs && !counter?.canLoseLeader));
     if (!this.#isHeld) return this.start();
     if (heldMs === HOLD_POLL_MS) {
-      const why = `an earlier leader was lost while it handled effects, such as ${ids[0]}`;
-      warn(`${why}. Effects wait until all voters are back, for ${limitMs / 1000} s at most`);
+      warn(
+        `an earlier leader was lost while its \`effects\` handler ran (effect ${ids[0]}). In ` +
+          'case the handler crashed it, this leader does not call the handler until all voters ' +
+          `are back, for ${limitMs / 1000} s at most. Restart the nodes that are down`,
+      );
     }
     this.#later(HOLD_POLL_MS, () => this.#hold(ids, heldMs + HOLD_POLL_MS));
   }

@@ -47,5 +47,5 @@ function checkNoHiddenFields(fields: object): void {
 }
 
 function rejection(why: string): HoldfastError {
-  return new HoldfastError('invalid-argument', `state: ${why}`);
+  return new HoldfastError('invalid-argument', `defineStateMachine: state: ${why}`);
 }

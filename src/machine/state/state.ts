@@ -367,12 +367,12 @@ function sizeOf(value: unknown): number {
  */
 function notNew(what: string): HoldfastError {
   const text = `state: each call must return ${what} of its own: create it inside \`state\``;
-  return new HoldfastError('invalid-argument', text);
+  return new HoldfastError('invalid-argument', `defineStateMachine: ${text}`);
 }
 
 function mismatch(name: string, kind: string): HoldfastError {
   const text =
     `state.${name} is ${kind} in the snapshot, and something else in this code. ` +
-    'Leave it as it was, and give the new property another name';
+    "Restore its type in the state machine's `state`, and give the new property another name";
   return new HoldfastError('configuration-mismatch', text);
 }

@@ -103,7 +103,8 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
   if (progress.type === 'unfinished') yield* progress.steps;
   const revision = store.revision + raiseBy;
   if (!Number.isSafeInteger(revision)) {
-    throw new RangeError(`revision ${store.revision} raised by ${raiseBy} is above 2^53 - 1`);
+    const text = `revision ${store.revision} raised by ${raiseBy} is above 2^53 - 1`;
+    throw new RangeError(`${text}: raise the revision of the restored cluster by less`);
   }
   const raised = raisedState(state, revision as Revision);
   let loaded = 0;
