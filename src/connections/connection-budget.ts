@@ -59,7 +59,7 @@ export class ConnectionBudget {
     const large = holders.filter(({ bytes }) => bytes >= minBytes);
     for (const account of large.toSorted((one, other) => one.progressAt - other.progressAt)) {
       if (this.#usedBytes <= SHED_TO * this.maxBytes) return;
-      const own = `this one holds ${account.bytes} and has been stalled the longest`;
+      const own = `this connection holds ${account.bytes} bytes and has been stalled the longest`;
       account.cut(`${this.#rule}, and ${own}`);
     }
   }

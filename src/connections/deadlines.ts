@@ -67,7 +67,7 @@ export function timeoutReason(
     case 'hello':
       return `no complete handshake within ${limitMs} ms`;
     case 'headers':
-      return `no complete headers within ${limitMs} ms`;
+      return `no complete HTTP headers within ${limitMs} ms`;
     case 'body':
       return `sent only part of a request, ${stalled}`;
     case 'response':

@@ -39,7 +39,8 @@ export async function startNode(context: StartContext): Promise<RunningNode> {
   const { options, progress, scheduler } = context;
   const { id, peers, store, transport, environment } = options;
   if (peers.size > 0 && !peers.has(id)) {
-    const text = `the peer list must name this node, ${id}: ${[...peers.keys()].join(', ')}`;
+    const listed = [...peers.keys()].join(', ');
+    const text = `the peer list must name this node, ${id}, but has only ${listed}`;
     throw new HoldfastError('configuration-mismatch', text);
   }
   let recovered = await openStore(options);
@@ -100,7 +101,7 @@ async function findCluster(
     const missing = bootstrap.missing();
     if (missing.length > 0) environment.log('info', `waiting for ${missing.join(', ')}`);
     if (options.peers.size === 0 && !joins)
-      environment.log('info', `waits to be added as ${id}=${address}`);
+      environment.log('info', `waits to be added as ${id}=${address} (\`holdfast member add\`)`);
     bootstrap.begin();
   });
   if (outcome.type === 'refused') throw outcome.error;

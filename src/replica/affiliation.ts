@@ -90,7 +90,7 @@ export class Affiliation {
     const { listing, neighbors } = search;
     const newer = neighbors.responses().find((one) => this.#relation(one).endsWith('successor'));
     if (newer !== undefined) {
-      return `${newer.address} belongs to a restored cluster, which may have replaced its own`;
+      return `${newer.address} belongs to a restored cluster, which may have replaced this one`;
     }
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
@@ -140,7 +140,8 @@ export class Affiliation {
     if (!slot.rewrite({ type: 'recover', clusterId })) return;
     this.#surveysUntilMs = undefined;
     this.boundId = '';
-    environment.log('warn', `an operator has abandoned ${clusterId}: this replica recovers it`);
+    const text = `an operator has abandoned ${clusterId}: this replica recovers it`;
+    environment.log('warn', `${text} as a new cluster, which begins with this replica's data`);
   }
 
   #relation(response: OfferResponse): Relation {

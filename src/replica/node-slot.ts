@@ -90,7 +90,7 @@ export class NodeSlot {
 
   async #remember(clusterId: string): Promise<void> {
     await this.#host.editStore({ type: 'spare', clusterId }).catch((error: unknown) => {
-      const text = `this spare cannot record its cluster in its store: ${messageOf(error)}`;
+      const text = `this replica cannot record its cluster in its store: ${messageOf(error)}`;
       const remedy = 'It keeps serving, as it holds no data, but check its disk';
       this.#host.environment.log('warn', `${text}. ${remedy}`);
     });

@@ -21,13 +21,16 @@ const CHECK_PEERS = "check the nodes' ids and peer addresses";
 export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
   const { own, peer, expected } = question;
   if (own.clusterName !== peer.clusterName) {
-    const reason = `cluster '${peer.clusterName}' is not this one, '${own.clusterName}'`;
+    const reason =
+      `'${peer.id}' has the cluster name '${peer.clusterName}', ` +
+      `but '${own.id}' has '${own.clusterName}'`;
     const remedy = "check the nodes' cluster names and peer addresses";
     return { code: 'wrong-cluster', reason: `${reason}: ${remedy}` };
   }
   if (own.clusterId !== '' && peer.clusterId !== '' && own.clusterId !== peer.clusterId) {
     const reason =
-      `wrong cluster: cluster id ${peer.clusterId} is not this cluster's, ` + own.clusterId;
+      `wrong cluster: '${peer.id}' has the cluster id ${peer.clusterId}, ` +
+      `but '${own.id}' has ${own.clusterId}`;
     const remedy = "check the nodes' peer addresses and data directories";
     return { code: 'wrong-cluster', reason: `${reason}: ${remedy}` };
   }

@@ -15,10 +15,10 @@ export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
 }
 
 /** Returns the rejection for the duplicate process, which has to stop. */
-export function duplicateNodeRejection({ id, storeId }: PeerIdentity): Rejection {
+export function duplicateNodeRejection({ id, storeId, address }: PeerIdentity): Rejection {
   const reason =
     `another process runs on a copy of the store ${storeId} of '${id}', and has taken over. ` +
-    'The data of this process is out of date: empty its data directory, ' +
+    `The data of the replaced process, at ${address}, is out of date: empty its data directory, ` +
     'and start it with its peers or --join';
   return { code: 'data-in-use', reason };
 }

@@ -196,7 +196,8 @@ export function checkClient(hello: ClientHello, clusterName: string): Rejection 
   }
   if (hello.clusterName !== '' && hello.clusterName !== clusterName) {
     const wanted = oneLine(hello.clusterName, MAX_NAME_CHARS);
-    const reason = `this is cluster '${clusterName}', not '${wanted}'`;
+    const remedy = "check the client's endpoints and cluster name";
+    const reason = `this is cluster '${clusterName}', not '${wanted}': ${remedy}`;
     return { code: 'wrong-cluster', reason };
   }
   return undefined;

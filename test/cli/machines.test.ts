@@ -38,8 +38,8 @@ test('[SM-116] status shows the active machines, and which member holds one up',
   assert.match(table.stdout, /MACHINES +READY/i);
   assert.match(table.stdout, / orders 2 +yes +machine orders 3: b has version 2; machine queue/);
   const waiting = [
-    'version 3 of machine orders is not active yet: b has version 2',
-    'version 1 of machine queue is not active yet: c does not have it',
+    'version 3 of state machine orders is not active yet: b has version 2',
+    'version 1 of state machine queue is not active yet: c does not have it',
   ].join('; ');
   await until('the leader has logged it', () => lines.includes(waiting));
 });
@@ -108,7 +108,8 @@ test('[SM-107] status and log report effects that have no handler', async () => 
     log: (_level, line) => lines.push(line),
   });
   await node.machine(orders).propose('one');
-  const text = 'effects of machine orders are pending, but this node has no handler for them: call';
+  const text =
+    'side effects of state machine orders are pending, but this node has no handler for them: call';
   await until('the leader has noticed', () => lines.some((line) => line.startsWith(text)));
   const status = async (): Promise<string> =>
     (await runCli(['status', '-w', 'table', '--endpoints', node.address])).stdout;

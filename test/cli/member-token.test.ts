@@ -48,7 +48,7 @@ test('[CLI-151] a node whose certificate does not name it joins with a token onl
   await ok('member', 'add', `d=${at[1]}`, ...tls('web'));
   const rejected = serve('d', at[1]!, '--join', ...tls('web'));
   await nodes[0]!.printed(
-    /does not name 'd', and the peer has no join token: .*`holdfast member token`/,
+    /does not name 'd', and 'd' has no join token: .*`holdfast member token`/,
   );
   rejected.kill('SIGKILL');
   await rejected.result;

@@ -109,7 +109,7 @@ test('[CONF-13] a certificate that others would reject is not taken, and the old
     [/tls.cert is not a PEM text/, { ...second, cert: 'x' }],
     [/cannot be used: tls.key is not a PEM text/, { ...second, key: 'x' }],
     [/tls.cert chains to the issuer .*, which is not in tls.ca/, outsider],
-    [/tls.cert does not name a, as the present one does/, pair('other-id')],
+    [/tls.cert does not name a, but the present one does/, pair('other-id')],
     [/tls.cert does not name 127\.0\.0\.1/, pair('other-host')],
     [/tls.cert expired on /, pair('ended')],
   ];

@@ -71,7 +71,10 @@ test('[SM-99] [SM-100] a node shows what its state machines hold and do', async 
   await until('a failed timer', () => valueOf(node, 'failed_timers_total') === 1);
   assert.equal(valueOf(node, 'timers'), 1);
   const [said] = lines.filter((line) => line.includes('timer'));
-  assert.match(said!, /^machine notes has a dead letter: timer \w+: "notes" threw: no text\. /);
+  assert.match(
+    said!,
+    /^state machine notes has a dead letter: timer \w+: "notes" threw: no text\. /,
+  );
 });
 
 /** A bug, and a deliberate rejection. */
@@ -100,7 +103,10 @@ test('[SM-100] the log says where `apply` threw at a mistake in the code', async
   const said = lines.filter((line) => line.includes('faulty threw'));
   assert.equal(said.length, 1);
   const location = String.raw`at \S*apply \(\S+machine-activity\.test\.[jt]s:\d+:\d+\)$`;
-  assert.match(said[0]!, new RegExp(`^machine faulty threw: TypeError: .* but Date ${location}`));
+  assert.match(
+    said[0]!,
+    new RegExp(`^state machine faulty threw: TypeError: .* but Date ${location}`),
+  );
 });
 
 test('[SM-100] the leader logs such errors once a second, and counts the others', () => {
@@ -116,7 +122,7 @@ test('[SM-100] the leader logs such errors once a second, and counts the others'
   assert.equal(lines.length, 2);
   assert.match(
     lines[1]!,
-    /^machine m threw: ReferenceError: x is .* \(2 more since the last line\)$/,
+    /^state machine m threw: ReferenceError: x is .* \(2 more since the last line\)$/,
   );
 });
 

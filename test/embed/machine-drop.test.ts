@@ -54,7 +54,7 @@ test('[SM-104] a watch ends once it has delivered all events of a dropped machin
   for (const job of ['a', 'b']) await calls.propose(job);
   await using others = client.registry.watch({ prefix: 'key' });
   await client.registry.dropMachine('jobs');
-  const end = 'no-such-machine: machine jobs was dropped';
+  const end = 'no-such-machine: state machine jobs was dropped';
   assert.deepEqual(await Promise.all(ended), [['a', 'b', end], [end], ['a', 'b', end]]);
   const late = calls.watch({ from: revision + 1 });
   assert.deepEqual(await allOf(late), ['a', 'b', end], 'history still has them');

@@ -101,7 +101,7 @@ test('[SM-890] while a generator migrates, the leader stays and renews sessions'
     );
     const { term } = nodes[0]!.status();
     const early = nodes[0]!.registry.get('key', { timeout: '7s' });
-    await assert.rejects(early, /migrating machine seats to version 2/);
+    await assert.rejects(early, /migrating state machine seats to version 2/);
     assert.deepEqual([nodes[0]!.status().term, session.signal.aborted], [term, false]);
     migration.mayEnd = true;
     assert.deepEqual(await cluster.seats(), ['converted']);

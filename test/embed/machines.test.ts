@@ -135,7 +135,10 @@ test('[SM-59] definitions without a name, or under another one, are rejected', a
     [{ machines: { other: counters } }, /machines\.other: .*has the name counters/],
     [{ machines: 5 }, /^machines takes an object/],
     [{ machines: [counters] }, /^machines takes an object/],
-    [{ machines: { counters: {} } }, /machines\.counters: it takes what defineStateMachine/],
+    [
+      { machines: { counters: {} } },
+      /machines\.counters: the value must be what defineStateMachine/,
+    ],
     [{ machines, stateMachine: counters.create() }, /machines and stateMachine/],
   ];
   for (const [wrong, message] of rejected) {

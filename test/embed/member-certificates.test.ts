@@ -137,7 +137,7 @@ test("[NODE-112] a join token is for one node and one hour, and never a client's
     [made('web', {}), /not signed with a member's certificate/],
     [made('web', { by: 'web' }), /not signed with a member's certificate/],
     [made('a', { id: 'e' }), /is for 'e'/],
-    [made('a', { clusterId: 'other' }), /join token is not for the cluster/],
+    [made('a', { clusterId: 'other' }), /join token of 'd' is not for the cluster/],
     [made('a', { madeAt: Date.now() - 3_600_000 }), /valid for an hour/],
   ];
   for (const [token, reason] of wrong)

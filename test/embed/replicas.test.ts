@@ -239,7 +239,7 @@ cases.set(
     await until('version 2', () => version() === 2);
     await assert.rejects(service.start(v1), {
       code: 'wrong-version',
-      message: /version 2 of machine/,
+      message: /version 2 of state machine/,
     });
   },
 );

@@ -140,7 +140,7 @@ test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LO
 
   const rejected = await failure(cluster.restart([immune], { skipEntries }));
   assert.equal(rejected.code, 'configuration-mismatch');
-  assert.match(rejected.message, /the snapshot of . is past .* without this token/);
+  assert.match(rejected.message, /the snapshot of . is past .* without this value in skipEntries/);
   await cluster.restart([immune]);
   await cluster.skip([late], skipEntries);
   for (const id of IDS) assert.deepEqual(await callsOn(id).query(undefined, PATIENT), ['first']);

@@ -124,7 +124,7 @@ test('[SM-114] a machine, then its next version, come once all members have had 
     await upgrade.active('orders', version);
     await upgrade.cluster.world.run(100);
     const reported = upgrade.cluster.world.lines.filter((line) =>
-      line.includes(`version ${version} of machine orders is active`),
+      line.includes(`version ${version} of state machine orders is active`),
     );
     assert.equal(reported.length, IDS.length, 'each node logs it');
     assert.equal(await upgrade.versionOf('orders'), version);

@@ -60,7 +60,7 @@ test('[LEVEL-6] the level rises once every member has known a higher one for a w
   await cluster.world.run(5_000);
   const { level, waitsFor, members } = levelOf(cluster, 'a');
   assert.equal(level, 1);
-  assert.match(waitsFor ?? '', /^c runs release .*; level \d+ needs \S+ or later$/);
+  assert.match(waitsFor ?? '', /^c runs release .*; cluster level \d+ needs \S+ or later$/);
   assert.deepEqual(
     members.map(({ newestLevel }) => newestLevel),
     [NEWEST_LEVEL, NEWEST_LEVEL, 1],

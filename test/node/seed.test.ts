@@ -133,7 +133,10 @@ test('[BACKUP-7] a seeded node neither joins another cluster nor lets its nodes 
   cluster.start('a');
   cluster.start('b');
   const [a = ''] = await rejections(cluster, ['a', 'b']);
-  assert.match(a, /restored backup (ab){8}, but c belongs to another, [0-9a-f-]{41}: stop it/);
+  assert.match(
+    a,
+    /restored backup (ab){8}, but c belongs to another cluster, [0-9a-f-]{41}: stop that cluster/,
+  );
 });
 
 test('[BACKUP-7] a seeded node starts only with the options of its restore', async () => {

@@ -17,7 +17,7 @@ const CUTS = 'holdfast_connections_cut_total ';
 const REASONS: Readonly<Record<string, RegExp>> = {
   handshake: /no complete TLS handshake within 2000 ms/,
   hello: /no complete handshake within 2000 ms/,
-  headers: /no complete headers within 2000 ms/,
+  headers: /no complete HTTP headers within 2000 ms/,
   body: /sent only part of a request, and made no progress for 2000 ms/,
   response: /does not read its responses: \d+ bytes .* 2000 ms/,
   idle: /idle for 2000 ms/,

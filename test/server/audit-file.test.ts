@@ -85,7 +85,8 @@ test('[WHO-13] a full disk costs lines, which are counted, and cuts none', async
   assert.deepEqual(figures(file), [4, 3]);
   const why = 'ENOSPC: no space left on device, write';
   assert.deepEqual(log, [
-    `error: cannot write to the audit file /full: ${why}. Lines are dropped until it works again`,
+    `error: cannot write to the audit file /full: ${why}. Lines are dropped until it works ` +
+      'again: check that file and its disk',
     'warn: the audit file /full is writable again: 3 lines are missing',
   ]);
   await file.close();

@@ -36,7 +36,7 @@ test('[SM-107] a leader warns once of effects that stay, not of those that go on
     [true, false, false],
   );
   assert.equal(lines.length, 1);
-  assert.match(lines[0]!, /^effects of machine stays are pending/);
+  assert.match(lines[0]!, /^side effects of state machine stays are pending/);
   oldest['polled'] = undefined;
   isLeader = false;
   look();

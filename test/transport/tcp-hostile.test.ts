@@ -95,7 +95,7 @@ test('[NET-20] a protocol version that no release speaks, which gets the reason'
 
 test('[NET-20] a foreign cluster, which gets the reason', async () => {
   const one = newRogue().greet(identityOf('x', { clusterName: 'foreign' }));
-  await assertThrownOut(one, /cluster 'foreign' is not this one/);
+  await assertThrownOut(one, /'x' has the cluster name 'foreign', but 'b' has 'test'/);
   const reply = decodeHelloReply(one.response()!);
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-cluster');
 });
@@ -252,7 +252,8 @@ test('[NET-23] a rejected client gets the reason, which is also logged', async (
   assert.deepEqual(reply, {
     type: 'refused',
     code: 'wrong-cluster',
-    reason: "this is cluster 'test', not 'elsewhere'",
+    reason:
+      "this is cluster 'test', not 'elsewhere': check the client's endpoints and cluster name",
   });
   assert.equal(b.recorder.noticed(/rejected a client.*elsewhere/), 1);
 });

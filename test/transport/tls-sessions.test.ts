@@ -90,7 +90,7 @@ for (const peerCertificates of ['any', 'id'] as const) {
         response.type === 'refused' && response.code === 'wrong-certificate',
         response.type,
       );
-      assert.match(response.reason, /the peer sent no certificate/);
+      assert.match(response.reason, /'\w+' sent no certificate/);
     }
     const named = await visit(node, 'peer', own);
     assert.equal(named.response.type, 'accepted');

@@ -116,15 +116,15 @@ function rejectionTests(network: () => TestNetwork): void {
   test('[NET-12] another cluster name is rejected, and both sides log why', async () => {
     const a = await network().start('a');
     const b = await network().start('b', { clusterName: 'other' });
-    await assertRejected(a, b, /cluster 'test' is not this one, 'other'/);
-    assert.ok(b.recorder.noticed(/cluster 'test' is not this one, 'other'/) > 0);
+    await assertRejected(a, b, /'a' has the cluster name 'test', but 'b' has 'other'/);
+    assert.ok(b.recorder.noticed(/'a' has the cluster name 'test', but 'b' has 'other'/) > 0);
     assert.deepEqual(b.recorder.received, []);
   });
 
   test('[NET-12] known cluster ids that differ are rejected, an unknown one is not', async () => {
     const a = await network().start('a', { clusterId: 'one' });
     const b = await network().start('b', { clusterId: 'two' });
-    await assertRejected(a, b, /cluster id one is not this cluster's, two/);
+    await assertRejected(a, b, /'a' has the cluster id one, but 'b' has two/);
     const c = await network().start('c');
     c.transport.setPeers(addressesOf(b));
     await eventually('a node without a cluster gets in', () => b.recorder.hasSeen('c'));

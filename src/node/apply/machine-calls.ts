@@ -92,7 +92,7 @@ export class MachineCalls {
       return [
         new HoldfastError(
           'invalid-command',
-          `entry ${skipped} was skipped at an operator's request`,
+          `entry ${skipped} was skipped at an operator's request (skipEntries): it was not applied`,
         ),
       ];
     }

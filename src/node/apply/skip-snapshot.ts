@@ -69,8 +69,8 @@ export class SkipSnapshot {
     if (unrecorded === undefined) return;
     const text =
       `skipEntries: the snapshot of ${id} is past ${unrecorded}, and has no record that it was ` +
-      `skipped. Start ${id} without this token. If the other nodes skip the entry, they replace ` +
-      'its state by theirs';
+      `skipped. Start ${id} without this value in skipEntries (--skip-entry). If the other ` +
+      'nodes skip that log entry, they replace its state by theirs';
     throw new HoldfastError('configuration-mismatch', text);
   }
 

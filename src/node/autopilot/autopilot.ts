@@ -217,9 +217,10 @@ export class Autopilot implements AutopilotCalls {
     for (const [name, version] of this.#options.stateMachine.machines?.inForce ?? []) {
       const own = known.get(name) ?? 0;
       if (own >= version) continue;
-      const has = own === 0 ? 'lacks that machine' : `has version ${own}`;
+      const has = own === 0 ? 'lacks it' : `has version ${own}`;
       const remedy = 'deploy code that has it, since versions cannot be rolled back';
-      return `the cluster uses version ${version} of machine ${name}, and it ${has}: ${remedy}`;
+      const used = `the cluster uses version ${version} of state machine ${name}`;
+      return `${used}, but the replica ${has}: ${remedy}`;
     }
     return '';
   }

@@ -283,7 +283,8 @@ export class Bootstrap {
         ? `received the bootstrap record from ${peer.id}`
         : self === undefined
           ? `joining the cluster of ${peer.id}`
-          : `this node has lost its earlier store (${self.storeId}): rejoining`;
+          : `this node has lost its earlier store (${self.storeId}): rejoining. It resyncs from ` +
+            'the leader by itself';
     this.#end({ type: 'record', record, how, from: peer });
   }
 

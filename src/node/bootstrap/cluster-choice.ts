@@ -68,7 +68,8 @@ export class ClusterChoice {
     if (start === undefined || start.listenerStoreId !== undefined) return;
     const { id, address, environment } = this.#options;
     const text = `${peer} belongs to the cluster ${clusterId}, which does not list ${id}`;
-    environment.log('warn', `${text}: add it there as ${id}=${address}, or correct the peer lists`);
+    const remedy = `add it there as ${id}=${address}, or correct the peer lists`;
+    environment.log('warn', `${text}: ${remedy} (see \`holdfast member add\`)`);
   }
 
   #isAwaitedBy({ start }: PeerIdentity): boolean {

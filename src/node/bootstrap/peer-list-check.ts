@@ -19,7 +19,7 @@ export function checkConfiguration(
   const owner = ids.find((other) => membership.members[other]!.storeId === storeId);
   if (owner !== undefined && owner !== id) {
     const text = `this store belongs to ${owner}, not to ${id}: start it with --id ${owner}`;
-    throw new HoldfastError('configuration-mismatch', text);
+    throw new HoldfastError('configuration-mismatch', `${text} (the option id)`);
   }
   if (peers.size === 0 || membership.clusterId === '') return [];
   const same = peers.size === ids.length && ids.every((other) => peers.has(other));

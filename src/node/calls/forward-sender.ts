@@ -8,7 +8,7 @@ import type { SlotResult } from './forward-codec.ts';
 import type { CallResult } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { CallTiming } from '../runtime/call-timing.ts';
-import { settleMeasured, failure } from '../runtime/waiter.ts';
+import { settleMeasured, failure, unknownOutcome } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 export type ForwardKind = ForwardRequest['kind'];
@@ -202,7 +202,7 @@ export class ForwardSender {
       if (outstanding.remaining > 0 && !this.#options.isSilent(to)) continue;
       this.#remove(requestId, outstanding);
       const text = `the leader ${to} was unresponsive, and was replaced before it responded`;
-      this.#settleAll(outstanding, failure('not-leader', text, { outcome: 'unknown' }));
+      this.#settleAll(outstanding, unknownOutcome('not-leader', text));
     }
   }
 
@@ -254,7 +254,7 @@ export class ForwardSender {
   #retryOrFail(outstanding: Outstanding, why: string): void {
     if (outstanding.kind === 'leaderQuery') return this.#retry(outstanding);
     const text = `${why} before its response arrived`;
-    this.#settleAll(outstanding, failure('connection-lost', text, { outcome: 'unknown' }));
+    this.#settleAll(outstanding, unknownOutcome('connection-lost', text));
   }
 
   #retry({ kind, waiters }: Outstanding): void {

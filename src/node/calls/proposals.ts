@@ -5,7 +5,7 @@ import type { CallTiming } from '../runtime/call-timing.ts';
 import type { CallResult } from '../runtime/contract.ts';
 import { commandsAppended } from '../runtime/command-events.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { settleMeasured, failure } from '../runtime/waiter.ts';
+import { settleMeasured, failure, unknownOutcome } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 /** From this size on, the caller's copy of a command is replaced by the log's, to save memory. */
@@ -171,10 +171,9 @@ export class Proposals {
    * A snapshot replaced the log up to `index`, so the outcome of commands up to there is unknown.
    */
   skippedThrough(index: LogIndex): void {
-    const result = failure(
+    const result = unknownOutcome(
       'not-leader',
       "a snapshot was installed before the command's result was known",
-      { outcome: 'unknown' },
     );
     for (const run of this.#runs) {
       this.#clock.passed(run.takenAt, undefined);
@@ -237,7 +236,11 @@ export class Proposals {
   #superseded(): CallResult {
     const { leader } = this.#raft;
     const message = `${this.#runtime.id} lost leadership; the command's log entry was overwritten`;
-    return failure('not-leader', message, leader === undefined ? {} : { leader });
+    return failure(
+      'not-leader',
+      `${message}, so it was not applied: retry`,
+      leader === undefined ? {} : { leader },
+    );
   }
 
   #settle(run: Run, slot: number, result: CallResult): void {

@@ -245,7 +245,7 @@ export class ClusterLevel {
     for (const { id, identity } of members) {
       if (identity === undefined || identity.newestLevel > level) continue;
       const needed = `${releaseOf(newestLevel) ?? release} or later`;
-      return `${id} runs release ${identity.release}; level ${newestLevel} needs ${needed}`;
+      return `${id} runs release ${identity.release}; cluster level ${newestLevel} needs ${needed}`;
     }
     return undefined;
   }
@@ -253,7 +253,7 @@ export class ClusterLevel {
   settling(): string {
     if (this.isUnused()) return 'a new cluster raises its level as soon as it has a leader';
     const seconds = Math.ceil(this.#runtime.settings.levelDelayMs / 1000);
-    return `the level rises automatically once all members are connected for ${seconds} s`;
+    return `the cluster level rises automatically once all members are connected for ${seconds} s`;
   }
 }
 

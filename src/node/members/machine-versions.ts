@@ -88,7 +88,7 @@ export class MachineVersions {
       const lack = lackAmong(members, name, version);
       return lack === undefined
         ? []
-        : [`version ${newest} of machine ${name} is not active yet: ${lack}`];
+        : [`version ${newest} of state machine ${name} is not active yet: ${lack}`];
     });
     const text = lacks.join('; ');
     if (text === this.#loggedLacks) return;
@@ -100,7 +100,10 @@ export class MachineVersions {
     if (active === this.#logged) return;
     for (const [name, version] of active) {
       if (version === this.#logged.get(name)) continue;
-      this.#runtime.environment.log('info', `version ${version} of machine ${name} is active`);
+      this.#runtime.environment.log(
+        'info',
+        `version ${version} of state machine ${name} is active`,
+      );
     }
     this.#logged = active;
   }
@@ -110,7 +113,7 @@ export class MachineVersions {
     if (dropped === this.#loggedDropped || this.#hasUnsavedDrop()) return;
     for (const name of dropped) {
       if (this.#loggedDropped.has(name) || !known.has(name)) continue;
-      const text = `machine ${name} was dropped: this node can be started without it`;
+      const text = `state machine ${name} was dropped: this node can be started without it`;
       this.#runtime.environment.log('info', text);
     }
     this.#loggedDropped = dropped;
@@ -172,7 +175,7 @@ export class MachineVersions {
   /** The migration that is running, as a phrase to follow this node's name. */
   get work(): string | undefined {
     for (const [name, { version, error }] of this.#machine.machines?.migrations ?? []) {
-      if (error === undefined) return `migrating machine ${name} to version ${version}`;
+      if (error === undefined) return `migrating state machine ${name} to version ${version}`;
     }
     return undefined;
   }

@@ -115,7 +115,10 @@ export class MemberChanges implements LeaderService {
     const unchanged = voters.join() === membership.voters.join();
     if (unchanged || alive.length >= needed) return;
     const text = `only ${alive.length} of the ${voters.length} remaining voters can be reached now`;
-    throw new HoldfastError('membership-refused', `${text}; ${needed} are needed: start more`);
+    throw new HoldfastError(
+      'membership-refused',
+      `${text}; ${needed} are needed: start more of them first`,
+    );
   }
 
   /** The voters that respond and run on their recorded store, including this leader. */
@@ -208,7 +211,8 @@ export class MemberChanges implements LeaderService {
   #entered(change: PendingChange, entry: Entry): void {
     change.entered = change.term === entry.term;
     if (change.entered) return;
-    this.#settle(change, failure('not-leader', 'leadership was lost before the change committed'));
+    const text = 'leadership was lost before the change committed: try again';
+    this.#settle(change, failure('not-leader', text));
   }
 
   #isFinal(index: LogIndex): boolean {
@@ -318,7 +322,8 @@ function targetOfAdd(
     (other) => other !== id && members[other]!.address === address,
   );
   if (holder !== undefined) {
-    throw new HoldfastError('membership-refused', `${address} is the address of ${holder}`);
+    const text = `${address} is the address of ${holder}: use another, or remove that member first`;
+    throw new HoldfastError('membership-refused', text);
   }
   if (known !== undefined) return { voters, learners, promotable, members };
   return {

@@ -55,7 +55,7 @@ export class MemberUpdater {
   #demote(membership: Membership, id: NodeId): boolean {
     const { voters, learners, promotable, members } = membership;
     const text =
-      `${id} lost its store ${members[id]!.storeId}: a learner until it catches up. ` +
+      `${id} lost its store ${members[id]!.storeId}: it is a learner until it catches up. ` +
       'It then becomes a voter again by itself';
     return this.#propose('warn', text, {
       voters: voters.filter((other) => other !== id),
@@ -70,7 +70,7 @@ export class MemberUpdater {
     const known = membership.members[id];
     const seen = known?.storeId === storeId ? { ...known, address } : { address, storeId };
     const members: Record<NodeId, Member> = { ...membership.members, [id]: seen };
-    const text = `${id} is at ${address} with the store ${storeId}`;
+    const text = `updating the membership: ${id} is at ${address} with the store ${storeId}`;
     return this.#propose('info', text, { voters, learners, promotable, members });
   }
 

@@ -74,7 +74,7 @@ export class OwnIdentity {
       machineVersion: knownVersion(options.stateMachine),
     };
     if (configuration.length > MAX_CONFIGURATION_CHARS) {
-      const rule = `at most ${MAX_CONFIGURATION_CHARS}: it is sent in every handshake`;
+      const rule = `shorten it to at most ${MAX_CONFIGURATION_CHARS}: every handshake sends it`;
       const text = `the state machine's configuration has ${configuration.length} characters`;
       throw new HoldfastError('invalid-argument', `${text}; ${rule}`);
     }

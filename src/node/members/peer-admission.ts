@@ -139,11 +139,11 @@ export class PeerAdmission {
     if (grewFrom(peer.clusterId, seed.digest)) return this.#foreignRestore(peer);
     const text =
       `${this.#options.id} is set to bootstrap a cluster from the restored backup ` +
-      `${shownDigest(seed.digest)}, but ${peer.id} belongs to another, ${peer.clusterId}`;
+      `${shownDigest(seed.digest)}, but ${peer.id} belongs to another cluster, ${peer.clusterId}`;
     // Fail the start only if the peer runs at its address in the peer list. Otherwise the bootstrap
     // can continue.
     if (this.#options.peers.get(peer.id) === peer.address) {
-      this.#hooks.disagreement(`${text}: stop it, or restore on ${peer.id} too`);
+      this.#hooks.disagreement(`${text}: stop that cluster, or restore on ${peer.id} too`);
     }
     return `wrong cluster: ${text}`;
   }
@@ -156,7 +156,7 @@ export class PeerAdmission {
       `${own} is set to bootstrap a cluster from a restored backup, but ${id} belongs to ` +
       `${clusterId}, which was restored from the same backup before`;
     if (this.#options.peers.get(id) === address) {
-      const remedy = `stop it, or start ${own} with an empty store to join it`;
+      const remedy = `stop that cluster, or start ${own} with an empty store to join it`;
       this.#hooks.disagreement(`${text}: ${remedy}`);
     }
     return `wrong cluster: ${text}`;
@@ -188,7 +188,8 @@ export class PeerAdmission {
     if (differing.length === 0) return undefined;
     const text =
       `${id} and ${peer.id} are configured differently, so their states would diverge: ` +
-      differing.map(({ here, there }) => `${here} on ${id}, ${there} on ${peer.id}`).join('; ');
+      differing.map(({ here, there }) => `${here} on ${id}, ${there} on ${peer.id}`).join('; ') +
+      '. Start both with the same configuration';
     const isOurs = peers.has(peer.id) || peer.clusterId !== '';
     if (membership === undefined && isOurs) this.#hooks.disagreement(text);
     return text;

@@ -37,7 +37,8 @@ export function unavailableResult(
   const unheard = missingMembers.fault;
   if (unheard !== undefined) return failure('no-quorum', unheard, { outcome });
   if (leader !== undefined && reachable >= needed) {
-    const why = work === undefined ? `${leader} leads` : `${id} ${work}`;
+    const slow = `${leader} leads, and a quorum is connected: check the nodes' load and disks`;
+    const why = work === undefined ? slow : `${id} ${work}`;
     const text = `the request timed out; ${why}`;
     return failure('timeout', text, { outcome, leader });
   }

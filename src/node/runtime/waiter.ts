@@ -56,6 +56,11 @@ export function failure(
   return { type: 'error', error: new HoldfastError(code, message, options) };
 }
 
+/** The error of a call that may or may not have taken effect. */
+export function unknownOutcome(code: ErrorCode, why: string): CallResult {
+  return failure(code, `${why}; check whether the call took effect`, { outcome: 'unknown' });
+}
+
 /** The error of a call that finds a queue of the node full. */
 export function tooManyPending(limit: string, value: number): HoldfastError {
   const fields = limitFields(limit, value);

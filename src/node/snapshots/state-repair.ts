@@ -62,7 +62,8 @@ export class StateRepair {
   /** See `NodeStatus.machineFault`. */
   get fault(): string | undefined {
     const { divergedAt } = this.#machine;
-    if (divergedAt !== undefined) return `has a machine that diverged at log index ${divergedAt}`;
+    if (divergedAt !== undefined)
+      return `has a state machine that diverged at log index ${divergedAt}`;
     const isComparing = this.#runtime.environment.now() < this.#comparesUntil;
     return isComparing ? "is comparing its state machines with the leader's" : undefined;
   }

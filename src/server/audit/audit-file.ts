@@ -159,7 +159,8 @@ export class AuditFile {
   #dropLines(lines: number, why: string): void {
     if (this.#missing === 0 && lines > 0) {
       const what = `cannot write to the audit file ${this.#path}`;
-      this.#environment.log('error', `${what}: ${why}. Lines are dropped until it works again`);
+      const effect = 'Lines are dropped until it works again: check that file and its disk';
+      this.#environment.log('error', `${what}: ${why}. ${effect}`);
     }
     this.#missing += lines;
     this.#leftOut.add(lines);

@@ -139,7 +139,7 @@ export class ClientLogin {
     const isAllowed = this.id === NODE || this.id === login;
     if (!isAllowed || this.#logins.userOf(login) === undefined) {
       const rule =
-        'the credential is no longer valid, or is not that of this connection: log in again';
+        'the credential is no longer valid, or this connection uses another: log in again';
       return new HoldfastError('not-logged-in', rule);
     }
     this.#proven = login;

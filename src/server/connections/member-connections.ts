@@ -38,7 +38,11 @@ export class MemberConnections {
     if (members === this.#members) return;
     this.#members = members;
     for (const [client, { wasMember, isMember }] of this.#verified) {
-      if (isMember() !== wasMember) client.finish('the members of the cluster have changed');
+      if (isMember() !== wasMember)
+        client.finish(
+          'the members of the cluster have changed, and with them the permissions of this ' +
+            'certificate: connect again',
+        );
     }
   }
 }

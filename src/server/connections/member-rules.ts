@@ -36,7 +36,7 @@ export function checkOwnMember(
   const { id, address } = change;
   if (!namesOf(socket, rule)(id, address) || isMember(socket, rule, members)) return undefined;
   const why = `your own certificate names ${rule === 'id' ? id : address}`;
-  const remedy = 'add it with another certificate, such as that of a member';
+  const remedy = 'send this request with another certificate, such as that of a member';
   return new HoldfastError(
     'membership-refused',
     `${why}, and a client cannot add itself as a member: ${remedy}`,

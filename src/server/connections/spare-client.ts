@@ -83,6 +83,7 @@ function responseTo(bytes: Uint8Array, report: () => StatusReport): Response | u
     id = error.id;
   }
   const { id: own, leaderAddress: leader, unhealthy } = report();
-  const message = `${own} is a replica that holds no data${unhealthy && `: ${unhealthy}`}`;
+  const what = `${own} is a replica that holds no data${unhealthy && `: ${unhealthy}`}`;
+  const message = `${what}; use another replica`;
   return { type: 'error', id, code: 'no-leader', message, outcome: 'not-applied', leader };
 }

@@ -29,7 +29,7 @@ export function checkMachines(machines: Machines = {}): readonly MachineSource[]
   return Object.entries(machines).map(([key, source]) => {
     const { name, guest } = source ?? {};
     if (typeof guest !== 'function')
-      throw invalid(key, 'it takes what defineStateMachine returned');
+      throw invalid(key, 'the value must be what defineStateMachine returned');
     if (name === key) return source;
     const remedy = `defineStateMachine({ name: '${key}', ... })`;
     if (name === undefined) throw invalid(key, `the state machine has no name: ${remedy}`);

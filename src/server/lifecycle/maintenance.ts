@@ -136,7 +136,7 @@ export class Maintenance {
     const { membership } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
     const why = await whyCannotRejoin?.(others);
-    if (why !== undefined) throw rejected(`it could not rejoin, because ${why}`);
+    if (why !== undefined) throw rejected(`it could not rejoin afterwards, because ${why}`);
   }
 
   /**

@@ -274,7 +274,9 @@ function ownAddress(
 ): string {
   const { advertise } = options;
   if (advertise !== undefined && named !== undefined && advertise !== named) {
-    throw invalid(`advertise is ${advertise}, but peers has ${named} for ${options.id}`);
+    throw invalid(
+      `advertise is ${advertise}, but peers has ${named} for ${options.id}: make them equal`,
+    );
   }
   const address = advertise ?? named ?? options.listen;
   if (isAnyInterface(parseAddress(address).host)) {
@@ -298,7 +300,8 @@ function checkPeers(peers: ReadonlyMap<NodeId, string>, id: NodeId, listen: Host
   const owners = new Map<string, NodeId>();
   for (const [peer, address] of peers) {
     const other = owners.get(address);
-    if (other !== undefined) throw invalid(`peers gives ${address} to both ${other} and ${peer}`);
+    if (other !== undefined)
+      throw invalid(`peers gives ${address} to both ${other} and ${peer}: give each its own`);
     owners.set(address, peer);
   }
   const owner = owners.get(formatAddress(listen));
@@ -340,7 +343,8 @@ function checkLimits(
   const asked = limitsAt(FIRST_LEVEL, given ?? {});
   if (!fitInCommand(asked, settings.maxCommandBytes)) {
     const command = `settings.maxCommandBytes (${settings.maxCommandBytes})`;
-    throw invalid(`${command} is too small for a value of maxValueBytes (${limits.maxValueBytes})`);
+    const value = `a value of maxValueBytes (${limits.maxValueBytes})`;
+    throw invalid(`${command} is too small for ${value}: raise the first, or lower the second`);
   }
   return limits;
 }

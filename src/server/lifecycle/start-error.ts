@@ -8,8 +8,8 @@ export function checkNotAborted(signal: AbortSignal | undefined): void {
 
 const SYSTEM_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   EADDRINUSE: ['address-in-use', 'another process is using that port'],
-  EADDRNOTAVAIL: ['invalid-argument', 'listen is not an address of this machine'],
-  ENOTFOUND: ['invalid-argument', 'the host of listen is unknown'],
+  EADDRNOTAVAIL: ['invalid-argument', 'the option listen is not an address of this machine'],
+  ENOTFOUND: ['invalid-argument', 'the host in the option listen is unknown'],
   EACCES: ['data-directory', 'this user may not write there'],
   EPERM: ['data-directory', 'this user may not write there'],
   EROFS: ['data-directory', 'the file system is read-only'],

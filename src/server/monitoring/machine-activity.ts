@@ -61,7 +61,7 @@ export class MachineActivity implements HostedObserver {
     if (!(error instanceof TypeError || error instanceof ReferenceError)) return;
     const location = (): string | undefined =>
       callGuarded('a getter of an error', () => locationOf(error));
-    this.#warn(`machine ${machine} threw`, () => location() ?? messageOf(error));
+    this.#warn(`state machine ${machine} threw`, () => location() ?? messageOf(error));
   }
 
   timerLost(machine: string, why: string): void {
@@ -86,17 +86,20 @@ export class MachineActivity implements HostedObserver {
     const remedy = `See \`holdfast machine dead-letters ${machine}\``;
     const [name, why] = [byteStringToUtf8(id), byteStringToUtf8(error)];
     const what = isEffect ? 'effect' : 'timer';
-    this.#warn(`machine ${machine} has a dead letter`, () => `${what} ${name}: ${why}. ${remedy}`);
+    this.#warn(
+      `state machine ${machine} has a dead letter`,
+      () => `${what} ${name}: ${why}. ${remedy}`,
+    );
   }
 
   migrates(machine: string, { version, error }: { version: number; error?: string }): void {
     if (error === undefined) {
       this.#environment.log(
         'info',
-        `machine ${machine} is migrating to version ${version}: calls wait`,
+        `state machine ${machine} is migrating to version ${version}: calls wait`,
       );
     } else {
-      const what = `machine ${machine} cannot migrate to version ${version}`;
+      const what = `state machine ${machine} cannot migrate to version ${version}`;
       const remedy = 'Correct `migrate`: it runs again once every node was restarted';
       this.#environment.log('warn', `${what}: ${error}. ${remedy}`);
     }
@@ -115,7 +118,8 @@ export class MachineActivity implements HostedObserver {
   }
 
   accepted(machine: string): void {
-    this.#environment.log('info', `machine ${machine} was accepted: this node serves it again`);
+    const what = `the diverged state machine ${machine} was accepted`;
+    this.#environment.log('info', `${what}: this node serves it again`);
   }
 
   lacksProperties(machine: string, names: readonly string[]): void {

@@ -63,8 +63,8 @@ export class UnhandledEffects {
       if (this.#logged.has(name)) continue;
       this.#logged.add(name);
       const remedy = 'call `node.machine(definition).effects(handler)` on every node';
-      const text = `effects of machine ${name} are pending, but this node has no handler for them`;
-      environment.log('warn', `${text}: ${remedy}`);
+      const text = `side effects of state machine ${name} are pending`;
+      environment.log('warn', `${text}, but this node has no handler for them: ${remedy}`);
     }
   }
 }

@@ -56,7 +56,7 @@ export function checkDiverged(view: BackupSource['view']): HoldfastError | undef
   const isDiverged = view.divergence ?? view.machineSizes.some(({ divergedAt }) => divergedAt);
   if (!isDiverged || !supports(view.level, 'netDigests')) return undefined;
   const remedy = 'Use another node, or --allow-diverged (allowDiverged) to save this state anyway';
-  return new HoldfastError('wrong-version', `a machine has diverged on this node. ${remedy}`);
+  return new HoldfastError('wrong-version', `a state machine has diverged on this node. ${remedy}`);
 }
 
 /** One backup in progress. */
@@ -231,7 +231,7 @@ export class Backups {
         return;
       }
       const text = `the backup was not read for ${backupStallMs} ms (backupStallMs)`;
-      this.#end(backup, new HoldfastError('overrun', text));
+      this.#end(backup, new HoldfastError('overrun', `${text}: repeat it, and read faster`));
     });
   }
 

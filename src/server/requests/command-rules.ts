@@ -104,7 +104,7 @@ function needsCertificates(): HoldfastError {
 }
 
 function tooEarly(needed: number, level: number): HoldfastError {
-  const remedy = '`holdfast level` shows what it waits for';
+  const remedy = '`holdfast level` shows what it waits for, usually an upgrade of a member';
   const message = `this needs cluster level ${needed}, but it is at ${level}; ${remedy}`;
   return new HoldfastError('invalid-command', message);
 }

@@ -33,6 +33,6 @@ export class DroppedMachines {
     const machine = dropped.size === 0 ? undefined : machineOfEvents(start);
     if (end === undefined || machine === undefined) return undefined;
     if (!dropped.has(machine) || end > eventsEnd(machine)) return undefined;
-    return `machine ${byteStringToUtf8(machine)} was dropped`;
+    return `state machine ${byteStringToUtf8(machine)} was dropped`;
   }
 }

@@ -91,7 +91,8 @@ export class OfferServer {
     }
     const wanted = new TextDecoder().decode(hello.payload);
     if (wanted !== clusterName) {
-      const reason = `this is cluster '${clusterName}', not '${oneLine(wanted, 100)}'`;
+      const names = `this is cluster '${clusterName}', not '${oneLine(wanted, 100)}'`;
+      const reason = `${names}: check clusterName and discovery of both replicas`;
       return { code: 'wrong-cluster', reason };
     }
     if (this.#streams < MAX_STREAMS) return undefined;

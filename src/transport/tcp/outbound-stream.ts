@@ -47,7 +47,7 @@ export interface OutboundOptions {
 }
 
 const HAS_DUPLICATE =
-  'another process with a copy of this store is connected: run only one of the two';
+  "another process with a copy of that peer's store is connected: run only one of the two";
 
 type State =
   | { readonly type: 'stopped' }

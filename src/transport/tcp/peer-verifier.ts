@@ -24,8 +24,7 @@ import type { PeerCertificates } from './options.ts';
 
 /** The tolerated clock skew: a join token may be dated this far in the future. */
 const MAX_SKEW_MS = 300_000;
-const TO_ADMIT =
-  'give the rejected node a certificate that does, or a token from `holdfast member token`';
+const TO_ADMIT = 'a certificate that does, or a token from `holdfast member token`';
 const TO_JOIN = 'see `holdfast member add` and `holdfast member token`';
 
 /** A connection to a peer. */
@@ -125,6 +124,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
 
   /**
    * Returns why the other side of this connection may not act as this peer; undefined if it may.
+   * Both nodes log the reason, so it names them by their ids.
    */
   check(peer: PeerIdentity, connection: Connection): Rejection | undefined {
     if (hostOf(peer.address) === undefined) {
@@ -135,7 +135,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     // Require a certificate here, since the listener may admit clients without one.
     const certificate = this.#options.peerCertificate(connection);
     if (certificate === undefined)
-      return rejection('the peer sent no certificate: start it with tls.cert and tls.key');
+      return rejection(`'${peer.id}' sent no certificate: start it with tls.cert and tls.key`);
     if (this.#rule === 'any') return undefined;
     if (this.#hasOwnNames(certificate)) return undefined;
     const address =
@@ -158,16 +158,18 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     if (!isNamed) {
       const wanted =
         this.#rule === 'id' ? `'${peer.id}'` : `the host of ${address ?? peer.address}`;
-      return rejection(`the certificate does not name ${wanted}, and ${token}: ${TO_ADMIT}`);
+      const fault = `the certificate does not name ${wanted}, and ${token}`;
+      return rejection(`${fault}: give '${peer.id}' ${TO_ADMIT}`);
     }
+    const own = `'${this.#options.identity().id}'`;
     if (this.#isJoining) {
       return rejection(
-        `this node's join token is not for the cluster of '${peer.id}': create one there with ` +
-          '`holdfast member token`',
+        `the join token of ${own} is not for the cluster of '${peer.id}': create one there ` +
+          'with `holdfast member token`',
       );
     }
     this.#options.askMembers();
-    return rejection(`this node does not know '${peer.id}' as a member, and ${token}: ${TO_JOIN}`);
+    return rejection(`${own} does not know '${peer.id}' as a member, and ${token}: ${TO_JOIN}`);
   }
 
   #acceptEarly(peer: PeerIdentity, connection: Connection): void {
@@ -244,16 +246,16 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
 
   /** Why the peer's join token does not admit it; undefined when it does. */
   #faultOfToken({ id, storeId, joinToken = '' }: PeerIdentity): string | undefined {
-    if (joinToken === '') return 'the peer has no join token';
+    if (joinToken === '') return `'${id}' has no join token`;
+    const its = `the join token of '${id}'`;
     const token = readToken(joinToken);
-    if (token === undefined) return 'its join token is damaged';
-    if (token.id !== id) return `its join token is for '${token.id}'`;
-    const { clusterId } = this.#options.identity();
+    if (token === undefined) return `${its} is damaged`;
+    if (token.id !== id) return `${its} is for '${token.id}'`;
+    const { id: own, clusterId } = this.#options.identity();
     if (clusterId !== '' && clusterId !== token.clusterId) {
-      return 'its join token is for another cluster';
+      return `${its} is for another cluster`;
     }
-    if (!this.#isSignedByMember(token))
-      return "its join token was not signed with a member's certificate";
+    if (!this.#isSignedByMember(token)) return `${its} was not signed with a member's certificate`;
     // A token has to be unexpired only for the node's first connection. After the node has joined,
     // the token stays valid together with the store id that is on record.
     const recorded = this.#options.members()[id]?.storeId ?? '';
@@ -263,7 +265,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       this.#options.reliesOnToken(id, token.by);
       return undefined;
     }
-    return "its join token has expired (it is valid for an hour, by this node's clock)";
+    return `${its} has expired (it is valid for an hour, by the clock of '${own}')`;
   }
 
   /**

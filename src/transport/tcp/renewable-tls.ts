@@ -167,7 +167,7 @@ export class RenewableTls implements TlsOptions {
         : hosts.find((host) => namesHost(present, host) && !namesHost(next, host));
     return (
       lacking &&
-      `tls.cert does not name ${lacking}, as the present one does: reissue it with that name`
+      `tls.cert does not name ${lacking}, but the present one does: reissue it with that name`
     );
   }
 }

@@ -119,7 +119,8 @@ export class TcpTransport implements Transport {
       askMembers: () => this.#askMembersSoon(),
       reliesOnToken: (id, madeBy) => {
         const remedy = `give it a certificate that names it before ${madeBy} leaves the cluster`;
-        notices.log(`token ${id}`, `peer '${id}' still needs its join token: ${remedy}`);
+        const text = `peer '${id}' still needs its join token, which ${madeBy} signed`;
+        notices.log(`token ${id}`, `${text}: ${remedy}`);
       },
     });
     const guarded = this.#guard(handlers, verifier);

@@ -126,7 +126,10 @@ export class Cluster implements AsyncDisposable {
     const node = this.node(id);
     await until(`${id} to diverge`, () => /diverged/.test(node.status().machineFault ?? ''));
     const response = await fetch(`http://${node.address}/readyz`);
-    assert.match(await response.text(), /\[-\]machines failed: it has a machine that diverged/);
+    assert.match(
+      await response.text(),
+      /\[-\]machines failed: it has a state machine that diverged/,
+    );
     assert.deepEqual([response.status, node.status().ready], [503, false]);
     return node.machine(right).query(undefined, LOCAL).then(String, String);
   }

@@ -121,7 +121,11 @@ export class Principals {
     }
     const { logins, spare } = this.#node;
     if (spare !== undefined) throw spareError();
-    if (logins === undefined) throw new HttpError(404, 'this node has no users');
+    if (logins === undefined) {
+      const why = 'this node runs a custom state machine, and only the registry has user accounts';
+      const remedy = "connect from localhost, or with a certificate from the cluster's CA";
+      throw new HttpError(404, `cannot log in with a password: ${why}. Instead, ${remedy}`);
+    }
     const host = hostOf(request);
     const login = await logins.bySecret({ method: 'password', name, password }, host);
     const token = await this.#tokens
