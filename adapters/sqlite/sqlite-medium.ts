@@ -359,7 +359,8 @@ export class SqliteMedium implements BlockMedium {
     // Reject writes after a failed sync: a later write could survive a power cut, while the earlier
     // writes that it builds on are lost.
     if (this.#wal?.hasFailed === true) {
-      throw new HoldfastError('disk-failed', `an earlier sync of ${this.#options.path}-wal failed`);
+      const text = `an earlier sync of ${this.#options.path}-wal failed: check the disk`;
+      throw new HoldfastError('disk-failed', text);
     }
     const isFull = !this.detectsLostTail;
     this.#transaction((sql) => {

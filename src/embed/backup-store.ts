@@ -77,7 +77,8 @@ export async function backupStore(options: StoreBackupOptions): Promise<StoreBac
   } catch (error) {
     if (!(error instanceof WrongProgramError)) throw error;
     const remedy =
-      'call `backupStore` with its `machines` in a program that has them, and then `restoreBackup`';
+      'in a program that has these state machines, call `backupStore` with its `machines`, ' +
+      'and then `restoreBackup`';
     throw new HoldfastError('wrong-version', `${error.lack}: ${remedy}`, { cause: error });
   } finally {
     await store.close();

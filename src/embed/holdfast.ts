@@ -314,7 +314,7 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
   const listen = options.listen ?? options.peers?.[options.id];
   if (listen === undefined) {
     const ids = Object.keys(options.peers ?? {}).join(', ');
-    const lacking = ids === '' ? '' : `; they have ${ids}, and not '${options.id}'`;
+    const lacking = ids === '' ? '' : `; peers lists ${ids}, but not '${options.id}'`;
     const rule = `set listen to host:port, or give this node an address in peers${lacking}`;
     throw new HoldfastError('invalid-argument', `listen: ${rule}`);
   }

@@ -60,7 +60,7 @@ export class BackedLogStore implements LogStore {
 
   open(options: OpenOptions): Promise<RecoveredLog> {
     if (this.#phase !== 'closed') {
-      const message = `this ${this.kind} store is open already`;
+      const message = `this ${this.kind} store is open already: give each node its own store`;
       return Promise.reject(new HoldfastError('data-in-use', message));
     }
     this.#phase = 'opening';
@@ -215,7 +215,9 @@ export class BackedLogStore implements LogStore {
   slice(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
     return this.#reading(({ log }) => {
       if (!(from >= 1 && from <= through && through <= log.last)) {
-        throw invalidArgument(`cannot read ${from} to ${through}: the log ends at ${log.last}`);
+        throw invalidArgument(
+          `cannot read entries ${from} to ${through}: the log ends at ${log.last}`,
+        );
       }
       if (from < log.first) {
         const message = `entry ${from} was compacted: the log begins at ${log.first}`;

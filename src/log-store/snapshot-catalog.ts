@@ -65,7 +65,9 @@ export class SnapshotCatalog {
     if (!this.#open) throw closedStore();
     const current = this.#current?.meta;
     if (current !== undefined && meta.index < current.index) {
-      throw invalidArgument(`snapshot ${meta.index} is older than the current ${current.index}`);
+      throw invalidArgument(
+        `cannot save snapshot ${meta.index}: it is older than the current one, ${current.index}`,
+      );
     }
   }
 
@@ -172,7 +174,9 @@ export class SnapshotCatalog {
 
   #read(snapshot: StoredSnapshot, offset: number, length: number): Uint8Array {
     if (!Number.isSafeInteger(offset) || offset < 0 || !(length >= 0)) {
-      throw invalidArgument(`cannot read ${length} bytes at ${offset} of a snapshot`);
+      throw invalidArgument(
+        `cannot read ${length} bytes at ${offset} of a snapshot: give whole numbers, 0 or above`,
+      );
     }
     const bytes = new Uint8Array(Math.max(0, Math.min(length, snapshot.size - offset)));
     let filled = 0;

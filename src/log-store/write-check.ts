@@ -40,7 +40,7 @@ export interface CheckedWrite {
 
 function checkIndex(name: string, index: number): void {
   if (!Number.isSafeInteger(index))
-    throw invalidArgument(`${name} ${index} is not a valid log index`);
+    throw invalidArgument(`${name} ${index} is not a valid log index: give a whole number`);
 }
 
 function checkEntries(log: LogPosition, entries: readonly Entry[]): void {
@@ -48,7 +48,8 @@ function checkEntries(log: LogPosition, entries: readonly Entry[]): void {
   for (const entry of entries) {
     if (entry.index !== expected) {
       throw invalidArgument(
-        `got entry ${entry.index}, expected ${expected}: log indexes must be consecutive`,
+        `cannot append to the log: got entry ${entry.index}, expected ${expected}: ` +
+          'log indexes must be consecutive',
       );
     }
     expected++;
@@ -80,7 +81,8 @@ export function checkWrite(log: LogPosition, batch: WriteBatch): CheckedWrite | 
     checkIndex('compactThrough', batch.compactThrough);
     if (batch.compactThrough > log.snapshotIndex) {
       throw invalidArgument(
-        `compaction through ${batch.compactThrough} without a snapshot beyond ${log.snapshotIndex}`,
+        `cannot compact the log through ${batch.compactThrough}: snapshots cover it only ` +
+          `through ${log.snapshotIndex}. Save a newer snapshot first`,
       );
     }
     if (batch.compactThrough >= after.first && after.first <= after.last) {
@@ -107,12 +109,13 @@ export function checkWrite(log: LogPosition, batch: WriteBatch): CheckedWrite | 
 export function checkDeleteRange(log: LogPosition, from: number, through: number): WriteBatch {
   checkIndex('from', from);
   checkIndex('through', through);
-  if (through < from) throw invalidArgument(`range ${from} to ${through} ends before it begins`);
+  if (through < from)
+    throw invalidArgument(`deleteRange: range ${from} to ${through} ends before it begins`);
   const compacts = from <= log.first && through <= log.snapshotIndex;
   if (compacts) return { compactThrough: through as NonNullable<WriteBatch['compactThrough']> };
   if (through >= log.last) return { truncateFrom: from as NonNullable<WriteBatch['truncateFrom']> };
   throw invalidArgument(
-    `range ${from} to ${through} of log ${log.first} to ${log.last} is neither a suffix nor ` +
-      `a prefix that the snapshot at ${log.snapshotIndex} covers`,
+    `deleteRange: range ${from} to ${through} of log ${log.first} to ${log.last} is neither ` +
+      `a suffix nor a prefix that the snapshot at ${log.snapshotIndex} covers`,
   );
 }

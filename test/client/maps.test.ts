@@ -256,7 +256,7 @@ test('[MAP-41] invalid options and keys are rejected, and nothing is sent', asyn
   const before = cluster.applied.length;
   const loose = registry as { map(name: unknown, options?: object): Promise<unknown> };
   const cases: readonly (readonly [string, RegExp, () => unknown])[] = [
-    ['invalid-argument', /persist is true or false/, () => loose.map('x', { persist: 'no' })],
+    ['invalid-argument', /persist must be true or false/, () => loose.map('x', { persist: 'no' })],
     ['invalid-argument', /is not a schema: take/, () => loose.map('x', { schema: {} })],
     [
       'invalid-argument',

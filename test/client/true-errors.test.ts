@@ -57,11 +57,11 @@ test('[API-960] an option of the wrong type is rejected, and nothing is written'
     for (const value of ['true', 1]) {
       await assert.rejects(async () => await call({ [name]: value }), {
         code: 'invalid-argument',
-        message: `${name} is true or false, not a ${typeof value}`,
+        message: `${name} must be true or false, not a ${typeof value}`,
       });
     }
   }
-  await assert.rejects(registry.openSession({ label: 7 as never }), /label is a string/);
+  await assert.rejects(registry.openSession({ label: 7 as never }), /label must be a string/);
   assert.deepEqual(await time.until(registry.sessions()), []);
   await time.until(registry.lock('n', { try: undefined } as object));
 });

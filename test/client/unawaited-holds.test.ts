@@ -146,7 +146,7 @@ async function lostUnseen(
     time.stall(blockMs);
   });
   const { code, message } = await failure(time.until(call));
-  assert.match(message, /lost while its body ran/);
+  assert.match(message, /lost while its callback ran/);
   return code;
 }
 

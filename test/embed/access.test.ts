@@ -204,11 +204,11 @@ test('[API-534] wrong rights and names are rejected with the rule', async () => 
   const { access } = node().registry;
   await access.addRole('plain');
   const wrong: readonly (readonly [unknown, RegExp])[] = [
-    ['everything', /unknown permission 'everything': sessions, operate, backup, admin/],
-    [{ to: 'read' }, /a key, a prefix/],
-    [{ to: 'read', key: 'a', prefix: 'b' }, /a key, a prefix/],
-    [{ to: 'delete', prefix: 'a' }, /to is 'delete': read, write, lock/],
-    [{ to: 'read', prefix: 'a', kind: 'files' }, /kind is 'files': keys, maps/],
+    ['everything', /unknown permission 'everything': use sessions, operate, backup, admin/],
+    [{ to: 'read' }, /exactly one of key, prefix/],
+    [{ to: 'read', key: 'a', prefix: 'b' }, /exactly one of key, prefix/],
+    [{ to: 'delete', prefix: 'a' }, /`to` is 'delete': use read, write, lock/],
+    [{ to: 'read', prefix: 'a', kind: 'files' }, /kind is 'files': use one of keys, maps/],
   ];
   for (const [right, why] of wrong) {
     await assert.rejects(access.grant('plain', right as 'admin'), (error: HoldfastError) => {

@@ -227,7 +227,7 @@ test('a node listens at its address in peers, unless given another', async () =>
   const wrong = Holdfast.start({ ...options, peers: { a: '127.0.0.1' } });
   await assert.rejects(wrong, /^HoldfastError: peers\.a: an address must be host:port/);
   const others = Holdfast.start({ ...options, peers: { b: address } });
-  await assert.rejects(others, /address in peers; they have b, and not 'a'$/);
+  await assert.rejects(others, /address in peers; peers lists b, but not 'a'$/);
   const list = { ...options, peers: [address] as never };
   await assert.rejects(Holdfast.start(list), /peers: an object is expected, like \{ a: /);
 });

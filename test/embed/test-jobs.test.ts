@@ -45,7 +45,10 @@ test('[JOB-2] mistakes are reported where they are made', async () => {
   assert.throws(cron({ cron: '@daily', attempts: 0 }), /attempts is 0/);
   assert.throws(() => jobs.cron('r', '@daily', undefined as never), /give a function/);
   const asInNodeCron = ['r', '@daily', fail, { timeZone: 'Asia/Tokyo' }];
-  assert.throws(() => Reflect.apply(jobs.cron.bind(jobs), null, asInNodeCron), /with its rule/);
+  assert.throws(
+    () => Reflect.apply(jobs.cron.bind(jobs), null, asInNodeCron),
+    /beside the cron expression/,
+  );
   assert.throws(() => jobs.queue('a:b'), /1 to 128/);
   const queue = jobs.queue('q');
   assert.throws(() => queue.work(fail, { concurency: 1 } as never), /concurrency/);

@@ -63,7 +63,7 @@ test('[API-775] a wait for a lock that outlasts `timeout` gives one warning', as
   const withLock = (more: object) => () =>
     registry.withLock('busy', { timeout: TIMEOUT_MS, ...more }, () => Promise.resolve());
   assert.deepEqual(await behindHolder(withLock({ wait: '1m' })), []);
-  const warning = /waits for lock 'busy' after 300 ms: .* `wait` the time in the queue$/;
+  const warning = /waits for lock 'busy' after 300 ms: .* the wait for the lock, set `wait`$/;
   assert.match((await behindHolder(withLock({}))).join('|'), warning);
   assert.deepEqual(await behindHolder(withLock({})), []);
 });

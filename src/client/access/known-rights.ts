@@ -50,7 +50,8 @@ export class KnownRights {
     const user = rights.users.get(userId);
     const login = rights.logins.get(id);
     if (user === undefined || login === undefined) {
-      throw new HoldfastError('not-logged-in', 'the credential expired or was revoked');
+      const text = 'the credential expired or was revoked: connect with a new one';
+      throw new HoldfastError('not-logged-in', text);
     }
     const { type, endsInMs } = this.#loginDetails(login);
     const ends = endsInMs === undefined ? {} : { endsInMs };

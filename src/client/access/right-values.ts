@@ -61,7 +61,10 @@ export function withoutRight(
 
 function power(given: ClusterPermission): ClusterPermission {
   if (POWERS.includes(given)) return given;
-  throw invalid(`unknown permission '${given}': ${POWERS.join(', ')}, or names with \`to\``);
+  throw invalid(
+    `unknown permission '${given}': use ${POWERS.join(', ')}, ` +
+      "or an object like { prefix: 'app/', to: 'read' }",
+  );
 }
 
 function isSameRange(one: Grant, other: Grant): boolean {
@@ -73,9 +76,9 @@ function grantOf(right: NamesRight): Grant {
   const given = typeof to === 'string' ? [to] : to;
   const verbs = VERBS.filter((verb) => given?.includes(verb));
   if (verbs.length === 0 || verbs.length !== new Set(given).size) {
-    throw invalid(`to is '${String(to)}': ${VERBS.join(', ')}, or a list of these`);
+    throw invalid(`\`to\` is '${String(to)}': use ${VERBS.join(', ')}, or a list of these`);
   }
-  if (!KINDS.includes(kind)) throw invalid(`kind is '${kind}': ${KINDS.join(', ')}`);
+  if (!KINDS.includes(kind)) throw invalid(`kind is '${kind}': use one of ${KINDS.join(', ')}`);
   if (kind === 'queues') return { kind: 'machines', verbs, ...storedQueues(rangeOf(right)) };
   return { kind, verbs, ...rangeOf(right) };
 }
@@ -83,7 +86,7 @@ function grantOf(right: NamesRight): Grant {
 function rangeOf({ key, prefix, start, end }: NamedRange): Pick<Grant, 'start' | 'end'> {
   if ([key, prefix, start].filter((one) => one !== undefined).length !== 1) {
     throw invalid(
-      "a permission applies to a key, a prefix ('' for all names), or names from start to end",
+      "a permission takes exactly one of key, prefix ('' for all names), or start with end",
     );
   }
   if (end !== undefined && start === undefined) throw invalid('end requires start');

@@ -178,7 +178,8 @@ class LoginChannel implements Channel, EndpointEvents {
       return;
     }
     const result = responseIn(response);
-    if (result === undefined) this.#fail('its authentication response is malformed');
+    if (result === undefined)
+      this.#fail('its authentication response is malformed: check the endpoint');
     else if (result.type === 'accepted') this.#accepted(result.proof);
     else if (this.#credentials.method !== 'actFor') void this.#prove(result, this.#credentials);
   }
@@ -202,7 +203,7 @@ class LoginChannel implements Channel, EndpointEvents {
     this.#rounds += 1;
     if (rejection !== undefined) return this.#fail(rejection);
     if (this.#rounds > MAX_ROUNDS)
-      return this.#fail('permissions keep changing concurrently: retry');
+      return this.#fail('permissions kept changing during authentication: retry');
     const terms = {
       clusterId: this.#clusterId,
       name: credentials.name,

@@ -108,6 +108,6 @@ async function* gunzipped(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uin
     throw new HoldfastError('corrupt-data', text, { cause });
   }
   if (bytes <= maxBytes) return;
-  const rule = `a backup may unzip to half of the memory, ${Math.floor(maxBytes / MIB)} MiB`;
+  const rule = `an unzipped backup may fill half of the memory, ${Math.floor(maxBytes / MIB)} MiB`;
   throw new HoldfastError('too-large', `${rule}, and this one is larger: unpack it with ${byHand}`);
 }

@@ -46,7 +46,8 @@ export function listQuery(options: ListOptions): RangeQuery {
     throw new HoldfastError('invalid-argument', message);
   }
   if (options.after !== undefined && (sortBy !== 'key' || descending)) {
-    const rule = '"after" requires key order: set a limit, or sort the result of records()';
+    const rule =
+      '"after" requires key order, ascending: omit "after", or sort the result of records()';
     throw new HoldfastError('invalid-argument', rule);
   }
   const plain: RangeQuery = {

@@ -286,7 +286,7 @@ function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
 }
 
 function notSentInTime(): HoldfastError {
-  const why = 'it waited for earlier writes of this client, or for capacity in its session';
+  const why = 'it waited for earlier writes of this client or of its session';
   const remedy = 'It is safe to retry. Send fewer writes at once, or raise `timeout`';
   return new HoldfastError('timeout', `the write timed out before it was sent: ${why}. ${remedy}`);
 }

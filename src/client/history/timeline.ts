@@ -66,5 +66,5 @@ class ClientTimeline implements Timeline {
 function tooEarly({ revision, date }: RevisionDate): HoldfastError {
   const reach = `history reaches back to ${date.toISOString()} (revision ${revision})`;
   const remedy = 'to keep more, raise the limits historyMs, historyRevisions and historyBytes';
-  return new HoldfastError('compacted', `${reach}; ${remedy}`);
+  return new HoldfastError('compacted', `the date is too early: ${reach}; ${remedy}`);
 }

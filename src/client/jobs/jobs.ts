@@ -52,7 +52,7 @@ export class ClientJobs implements Jobs {
     ...more: unknown[]
   ): void {
     if (more.length > 0)
-      throw invalid("cron takes options with its rule: { cron: '0 2 * * *', timeZone }");
+      throw invalid("put options beside the cron expression: { cron: '0 2 * * *', timeZone }");
     this.worker.add(cronSettings(name, when, handler));
   }
 

@@ -116,7 +116,7 @@ export class Run {
     const { onError } = settings;
     if (onError !== undefined) callGuarded('`onError` of a job', () => onError(error, this.call));
     else {
-      const next = isLast ? 'is a dead letter (see `holdfast jobs`)' : 'will be retried';
+      const next = isLast ? 'will not be retried (see `holdfast jobs`)' : 'will be retried';
       warn(
         `${settings.name} ${next}`,
         `job ${id} failed in attempt ${attempt}, and ${next}: ${text}`,

@@ -34,7 +34,7 @@ export function localPortsOf(discover: Discover): LocalPorts | undefined {
   const expected = expect === undefined ? undefined : Number(expect);
   if (!(length >= (expected ?? 1) && length <= MAX_LOCAL_PORTS) || expected === 0) {
     const forms = "'local:7521-7529' or 'local:7521-7529?expect=3'";
-    const rule = `with up to ${MAX_LOCAL_PORTS} ports, and no fewer than it expects`;
+    const rule = `with up to ${MAX_LOCAL_PORTS} ports, and expect from 1 to the number of ports`;
     throw invalid(`discover: write ${forms}, ${rule}; not '${oneLine(discover, 100)}'`);
   }
   const addresses = Array.from({ length }, (_, i) => `127.0.0.1:${Number(first) + i}`);
@@ -48,7 +48,8 @@ export function discoveryOf(discover: Discover): Discovery {
   if (local !== undefined) return discoveryOf(local.addresses);
   if (typeof discover !== 'string') {
     const addresses = checked(discover);
-    if (addresses.length === 0) throw invalid('discover lists no address');
+    if (addresses.length === 0)
+      throw invalid('discover lists no address: give at least one host:port');
     return () => Promise.resolve(addresses);
   }
   const [, scheme, server, name] = DNS_NAME.exec(discover) ?? [];

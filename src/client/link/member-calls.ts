@@ -100,7 +100,8 @@ export class MemberCalls {
     deadline: CallDeadline,
   ): Promise<LinkResult> {
     const { signal } = deadline;
-    if (this.#closed) throw new HoldfastError('closed', 'this registry is closed');
+    if (this.#closed)
+      throw new HoldfastError('closed', 'this registry is closed: use a new client');
     if (signal?.aborted === true) throw abortError(signal, 'the call');
     const timeoutMs = this.#leftMs(deadline);
     try {

@@ -211,7 +211,7 @@ class TcpEndpoint implements Channel {
       welcome = decodeClientWelcome(payload, version);
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
-      this.#end(`malformed handshake response: ${error.message}`);
+      this.#end(`malformed handshake response: ${error.message}; check the endpoint`);
       return;
     }
     const rejection = this.#options.pin?.check(welcome);

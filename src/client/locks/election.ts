@@ -177,7 +177,7 @@ class LeadershipHandle implements Leadership {
     if (succeeded) {
       this.#proclaimedAt = revision;
     } else {
-      const why = `the lock with token ${this.token} is gone. Stop its work, and campaign again`;
+      const why = `the lock with token ${this.token} is gone. Stop leading, and campaign again`;
       const message = `this session is no longer the leader of '${this.name}': ${why}`;
       this.#lost(new HoldfastError('not-held', message));
     }

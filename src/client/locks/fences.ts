@@ -134,7 +134,7 @@ export class Fences {
         fence.wasPut = true;
         continue;
       }
-      other.removal ??= new HoldfastError('not-held', `token ${fence.token} has replaced it`);
+      other.removal ??= new HoldfastError('not-held', `granted again as token ${fence.token}`);
       if (!other.isBinding) this.#endHolds(other);
     }
     return fence;

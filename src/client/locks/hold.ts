@@ -322,6 +322,6 @@ export function isOver(error: unknown): error is HoldfastError {
 
 export function lostError(loss: HoldfastError, failure: unknown): HoldfastError {
   const remedy = 'Another holder may have run meanwhile: check what was done before you retry';
-  const message = `the lock was lost while its body ran: ${loss.message}. ${remedy}`;
+  const message = `the lock was lost while its callback ran: ${loss.message}. ${remedy}`;
   return new HoldfastError(loss.code, message, { cause: failure ?? loss, outcome: 'unknown' });
 }

@@ -295,7 +295,7 @@ export class LockCalls {
       await lock.unlock(options);
       throw new HoldfastError(
         'not-held',
-        `this hold of lock '${textOf(key)}' was released already`,
+        `this acquisition of lock '${textOf(key)}' was released already`,
       );
     }
     await this.#unlockByToken(entry, deadline, options);

@@ -11,10 +11,10 @@ function termsOf(options: LockOptions): LockTerms {
   const { mode, limit, permits, lockDelay } = options;
   const delayMs = lockDelay === undefined ? 0 : parseDuration(lockDelay, 'lockDelay');
   if (limit === undefined) {
-    if (permits !== undefined) throw invalid('permits need a limit: the total number of permits');
+    if (permits !== undefined) throw invalid('permits need a limit: set `limit` to their total');
     const named = mode ?? 'exclusive';
     if (named !== 'exclusive' && named !== 'shared') {
-      throw invalid(`mode is ${show(mode)}: exclusive or shared; a semaphore has a limit`);
+      throw invalid(`mode is ${show(mode)}: use exclusive or shared, or limit for a semaphore`);
     }
     return { mode: named, permits: 0, limit: 0, delayMs };
   }

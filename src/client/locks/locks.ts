@@ -37,7 +37,7 @@ const UNWATCHED_MS = 50;
  * Hint for a call that waits for a lock of its own client. The usual cause is a nested acquisition
  * of the same lock, which deadlocks.
  */
-const REMEDY = 'to take a lock again inside itself, pass { session: lock.session }';
+const REMEDY = 'to take a lock again while you hold it, pass { session: lock.session }';
 const TAKEN_HERE = `another call of this client has it, or waits for it: ${REMEDY}`;
 /**
  * How long a call waits for a lock before it checks whether its own client holds it (a deadlock).
@@ -140,7 +140,7 @@ export class Locks implements HoldHost {
       this.#hasWarnedOfTimeout = true;
       const since = `a call still waits for lock '${textOf(name)}' after ${timeoutMs} ms`;
       environment.warn?.(
-        `${since}: \`timeout\` limits each request, \`wait\` the time in the queue`,
+        `${since}: \`timeout\` limits each request. To limit the wait for the lock, set \`wait\``,
       );
     });
   }
@@ -155,7 +155,7 @@ export class Locks implements HoldHost {
       if (!this.claims.hasOther(name, session, true)) return;
       this.#suspectedLeft = 0;
       const since = `a call has waited ${SUSPICIOUS_MS / 1_000} s for lock '${textOf(name)}'`;
-      const rule = 'If it runs inside that one, it waits for ever';
+      const rule = 'If the waiting call is nested in that call, it waits for ever';
       environment.warn?.(`${since}, which another call of this client has. ${rule}: ${REMEDY}`);
     });
   }
@@ -479,7 +479,7 @@ function asLoss(error: unknown, name: string): HoldfastError {
 }
 
 function registryClosed(): HoldfastError {
-  return new HoldfastError('closed', 'the registry is closed');
+  return new HoldfastError('closed', 'the registry is closed: use a new client');
 }
 
 function sessionLost(signal: AbortSignal, name: string): HoldfastError {

@@ -74,7 +74,8 @@ export class Maps {
     const map = encodeMapName(name);
     const settings = settingsOf(options);
     for (;;) {
-      if (this.#closed) throw new HoldfastError('closed', 'the registry is closed');
+      if (this.#closed)
+        throw new HoldfastError('closed', 'the registry is closed: use a new client');
       const known = this.#opened.get(map);
       if (known !== undefined) checkSameSettings(name, known.settings, settings);
       if (known === undefined) {
@@ -111,7 +112,7 @@ export class Maps {
 
   close(): void {
     this.#closed = true;
-    const error = new HoldfastError('closed', 'the registry is closed');
+    const error = new HoldfastError('closed', 'the registry is closed: use a new client');
     for (const { controller } of this.#opened.values()) controller.abort(error);
   }
 

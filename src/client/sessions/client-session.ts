@@ -204,7 +204,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     if (this.hasLockDelay && !this.#hasEnded) this.#clock.leaveToCluster(this.id);
     const why = this.#trapsExits
       ? ''
-      : ', or a table entry linked to it was removed (see trapExits)';
+      : ', or a table entry linked to it was removed (trapExits: true prevents that)';
     const message = `session ${this.id} was closed on the cluster${why}. ${REOPEN}`;
     this.#lose(new HoldfastError('session-expired', message));
     this.#clock.endedOnCluster(this.id);

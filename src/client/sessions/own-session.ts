@@ -38,9 +38,10 @@ export class OwnSession {
    */
   async acquire(deadline: CallDeadline): Promise<ClientSession> {
     const leftMs = deadline.deadlineMs - this.#environment.now();
+    const late = 'opening a session timed out: see `holdfast status`, or raise `timeout`';
     const end = new WaitEnd()
       .onAbortOf(deadline.signal, () => new HoldfastError('aborted', 'aborted by its signal'))
-      .after(leftMs, this.#environment, () => new HoldfastError('timeout', 'timed out'));
+      .after(leftMs, this.#environment, () => new HoldfastError('timeout', late));
     try {
       return await this.#acquire(end);
     } finally {

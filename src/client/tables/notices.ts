@@ -405,7 +405,7 @@ export class NoticeConsumers {
   }
 
   close(): void {
-    const closed = new HoldfastError('closed', 'the registry is closed');
+    const closed = new HoldfastError('closed', 'the registry is closed: use a new client');
     for (const stream of this.#all) stream.end(closed);
   }
 }

@@ -33,7 +33,7 @@ export function encodeTableName(name: Key): ByteString {
 export function checkEdgeType(type: EdgeType): EdgeType {
   const known = EDGE_TYPES.find((one) => one === type);
   if (known !== undefined) return known;
-  const message = `the type of a connection must be ${EDGE_TYPES.join(', ')}, not '${type}'`;
+  const message = `the type of a connection must be one of ${EDGE_TYPES.join(', ')}, not '${type}'`;
   throw new HoldfastError('invalid-argument', message);
 }
 

@@ -153,7 +153,7 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
       if (!(error instanceof RangeError)) throw error;
       const rule =
         'far beyond the limits maxTxnOps and maxTxnDepth, which `holdfast limits list` shows';
-      throw new HoldfastError('too-large', `transaction ${rule}`, { cause: error });
+      throw new HoldfastError('too-large', `transaction ${rule}: split it`, { cause: error });
     }
   }
 }

@@ -306,5 +306,5 @@ function checkType(name: string, value: unknown): void {
   if (type === undefined || typeof value === type || value === undefined || value === null) return;
   const wanted = type === 'boolean' ? 'true or false' : `a ${type}`;
   const given = typeof value === 'object' ? 'an object' : `a ${typeof value}`;
-  throw new HoldfastError('invalid-argument', `${name} is ${wanted}, not ${given}`);
+  throw new HoldfastError('invalid-argument', `${name} must be ${wanted}, not ${given}`);
 }

@@ -61,7 +61,7 @@ function describeKey(key: ByteString): string {
     case 'tableEntry':
       return `table ${name}: ${textOf(rest)}`;
     case 'edge':
-      return `table ${name}: an edge of ${textOf(entryOfEdge(key).key)}`;
+      return `table ${name}: a link or monitor of ${textOf(entryOfEdge(key).key)}`;
     case 'notice':
       return `a notice for ${sessionName(key.slice(KIND_LENGTH, KIND_LENGTH + NUMBER_DIGITS))}`;
     case 'map':
@@ -73,19 +73,19 @@ function describeKey(key: ByteString): string {
       return `map ${name}: opened by ${sessionName(rest)}`;
     case 'events':
       if (queueOfEvents(key)) return `queue ${queueOfEvents(key)}: the wake-up of its workers`;
-      return `machine ${name}: events${rest === '' ? '' : ` under ${textOf(rest)}`}`;
+      return `state machine ${name}: events${rest === '' ? '' : ` under ${textOf(rest)}`}`;
     case 'timer':
-      return `machine ${name}: timer ${rest}`;
+      return `state machine ${name}: timer ${rest}`;
     case 'eventOrder':
-      return `machine ${name}: the order of events`;
+      return `state machine ${name}: the order of events`;
     case 'deadLetter':
-      return `machine ${name}: dead letter ${textOf(rest)}`;
+      return `state machine ${name}: dead letter ${textOf(rest)}`;
     case 'place':
       return queueEntryName(key);
     case 'level':
       return "the cluster's level";
     case 'dropped':
-      return `machine ${name}: dropped`;
+      return `state machine ${name}: dropped`;
     case 'skipped':
       return `skipped entry ${name}`;
     case 'machines':

@@ -214,16 +214,18 @@ export class Verify {
           return { type: 'read', root, revision, keys, ...(unserved.length > 0 && { unserved }) };
         }
       }
-      attempts.note = `it has applied index ${applied}, but the comparison is at ${point.index}`;
+      attempts.note =
+        `it has applied index ${applied}, but the comparison is at ${point.index}: ` +
+        'verify again once it has caught up';
       if (applied < point.index || reply.type === 'ongoing_update') return undefined;
       if (++attempts.unbuilt < MAX_UNBUILT) return undefined;
       // A correct replica begins to hash when it applies the command that locks the trees. This
       // replica has not, so it must have rejected the command, and its state differs.
       if (reply.type === 'ok')
-        return { type: 'unlocked', note: 'its hash tree could not be locked for the comparison' };
+        return { type: 'unlocked', note: 'its state differs: it did not lock its hash tree' };
       return {
         type: 'behind',
-        note: 'it has no hash tree for this index: its history was compacted',
+        note: 'it has no hash tree for this index: its history was compacted. Verify again',
       };
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;

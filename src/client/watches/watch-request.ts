@@ -68,7 +68,7 @@ function watchFilter({ events, causes, previous }: WatchOptions): WatchFilter {
   }
   for (const cause of causes ?? []) {
     if (Object.hasOwn(CAUSES, cause)) continue;
-    throw invalid(`causes has '${String(cause)}': ${Object.keys(CAUSES).join(', ')}`);
+    throw invalid(`causes has '${String(cause)}': use ${Object.keys(CAUSES).join(', ')}`);
   }
   const named = [...new Set(causes ?? [])];
   return { types: events ?? 'all', causes: named, previous: previous !== false };

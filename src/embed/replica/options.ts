@@ -132,7 +132,7 @@ function fixedListOf(discover: Discover, isEphemeral: boolean): FixedList | unde
   const local = localPortsOf(discover);
   if (local === undefined) return Array.isArray(discover) ? {} : undefined;
   if (local.expected !== undefined || isEphemeral) return { expected: local.expected ?? 1 };
-  const problem = 'a free port may belong to a stopped replica that has data';
+  const problem = 'a port that looks unused may belong to a stopped replica that has data';
   const remedy = "add the number of replicas, as in 'local:7521-7529?expect=1'";
   throw new HoldfastError('invalid-argument', `discover: ${problem}: ${remedy}`);
 }

@@ -89,7 +89,7 @@ async function openWhenListed<T>(
     for (const address of listed) {
       if (port !== undefined && parseAddress(address).port !== port) continue;
       const local = await resolved(address).catch((error: unknown) => {
-        why = `${address} does not resolve (${messageOf(error)}), and otherwise ${NOT_LISTED}`;
+        why = `${address} does not resolve (${messageOf(error)}). Apart from that, ${NOT_LISTED}`;
       });
       if (local === undefined) continue;
       const fault = await tryListening(local);

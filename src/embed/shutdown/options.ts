@@ -44,7 +44,7 @@ export function resolveShutdown(
   checkKnownOptions('shutdown', options, NAMES);
   if (!isMainThread) {
     throw invalid(
-      'shutdown: only the main thread gets signals, so give it to Holdfast.start there',
+      "shutdown: only the main thread gets signals, so set it in that thread's Holdfast.start",
     );
   }
   const { drain, drainTimeout = '10s', signals = STOP_SIGNALS }: ShutdownOptions = options;

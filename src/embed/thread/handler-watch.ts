@@ -51,7 +51,7 @@ export class HandlerWatch {
     this.#transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
     const next = 'transferring leadership. Split long synchronous work, or move it to a worker';
-    this.#node.log('warn', `${what}, so it cannot run effect handlers: ${next}`);
+    this.#node.log('warn', `${what}, so it cannot run the state machines' side effects: ${next}`);
     // A failed transfer is retried after `AGAIN_MS`.
     this.#node.transfer().catch(() => undefined);
   }

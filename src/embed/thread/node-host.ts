@@ -125,7 +125,8 @@ export class NodeHost implements NodeCalls {
     const { machines = {} } = this.#options;
     if (!Object.hasOwn(machines, name)) {
       const remedy = 'give `Holdfast.serveThread` its definition in `machines`';
-      throw new HoldfastError('invalid-argument', `the node has no machine ${name}: ${remedy}`);
+      const text = `the node has no state machine ${name}: ${remedy}`;
+      throw new HoldfastError('invalid-argument', text);
     }
     const definition = machines[name] as unknown as LocalDefinition<ForwardsEffects>;
     const machine = this.#served.node.machine(definition);

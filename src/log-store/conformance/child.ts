@@ -69,7 +69,7 @@ export class Child {
     const { value, done } = await this.#lines.next();
     if (done !== true) return value;
     await this.#exited;
-    throw new Error(`the child ended: ${this.#errors}`);
+    throw new Error(`the store's process ended: ${this.#errors}`);
   }
 
   /** Waits for the line `wanted` or for the end of the child; returns whether the line came. */
@@ -101,6 +101,6 @@ export class Child {
     await this.#exited;
     const { exitCode, signalCode } = this.#process;
     const asExpected = expected === 'killed' ? signalCode === 'SIGKILL' : exitCode === 0;
-    if (!asExpected) throw new Error(`the child ended with ${exitCode}: ${this.#errors}`);
+    if (!asExpected) throw new Error(`the store's process ended with ${exitCode}: ${this.#errors}`);
   }
 }

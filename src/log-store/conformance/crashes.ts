@@ -39,8 +39,8 @@ async function operationsHeld(
   }
   const dump = await store.dump();
   throw new Error(
-    `${acknowledged} operations acknowledged, ${begun} begun, none of these states: the log has ` +
-      `${dump.entries.length} entries to ${store.lastIndex()}`,
+    `${acknowledged} operations acknowledged, ${begun} begun, but after the kill the store is ` +
+      `in none of these states: the log has ${dump.entries.length} entries to ${store.lastIndex()}`,
     { cause: faults[0] },
   );
 }

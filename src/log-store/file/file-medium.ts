@@ -281,7 +281,8 @@ export class FileMedium implements BlockMedium {
   async commit(change: BlockChange): Promise<void> {
     // Reject writes after a failure, since the journal may end in the middle of a frame.
     if (this.#hasFailed) {
-      throw new HoldfastError('disk-failed', `an earlier write to ${this.#path} failed`);
+      const text = `an earlier write to ${this.#path} failed: check the disk`;
+      throw new HoldfastError('disk-failed', text);
     }
     try {
       await this.#append(change);

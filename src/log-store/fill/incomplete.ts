@@ -23,7 +23,7 @@ const REMEDIES: Readonly<Record<FillOperation, string>> = {
   copy:
     'copying another store into it was interrupted: do it again with copyLogStore, and keep ' +
     'the source until that has succeeded',
-  restore: 'restoring a backup into it was interrupted: do it again before the start',
+  restore: 'restoring a backup into it was interrupted: do it again before you start the node',
   bootstrap: "a replica's bootstrap was interrupted: start that replica again, or empty the store",
 };
 
