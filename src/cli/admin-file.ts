@@ -59,7 +59,7 @@ export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<vo
       // Stop retrying: `closed` means that the node has stopped.
       if (error.code === 'closed') return;
       if (error.message !== reason)
-        node.log('warn', `--admin-file cannot be applied yet: ${messageOf(error)}`);
+        node.log('warn', `--admin-file cannot be applied yet; retrying: ${messageOf(error)}`);
       reason = error.message;
     }
     await sleep(PAUSE_MS, undefined, { ref: false });

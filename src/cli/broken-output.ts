@@ -22,7 +22,7 @@ const MAX_WAITING_BYTES = 1024 * 1024;
  */
 export function watchOutput(program: string, printsJson: () => boolean): void {
   const complain = (error: Error): void => {
-    const text = `the output is incomplete: ${errorLine(error)}`;
+    const text = `the output is incomplete: ${errorLine(error)}; check where stdout goes`;
     const line = printsJson()
       ? errorCodeJson('output-failed', text, EXIT.rejected)
       : `${program}: output-failed: ${text}`;

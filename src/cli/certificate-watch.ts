@@ -67,7 +67,7 @@ export class CertificateFiles {
   #failed(fault: string): void {
     if (fault === this.#fault && fault !== this.#reported) {
       this.#reported = fault;
-      const kept = `the current one stays in use, valid ${this.#end()}`;
+      const kept = `the current certificate stays in use, valid ${this.#end()}`;
       this.#node.log('error', `${fault}; ${kept}. Correct the files: the node reloads them itself`);
     }
     this.#fault = fault;

@@ -9,6 +9,8 @@ export function levelIn({ level }: StatusReport): number {
   return level?.level ?? FIRST_LEVEL;
 }
 
+const CHECK_NODES = 'check the endpoints, and that the nodes run';
+
 /**
  * Returns the status with the highest cluster level, since some nodes may not have applied the
  * latest raise of the level yet.
@@ -18,7 +20,7 @@ export async function newestStatus(target: ConnectOptions): Promise<StatusReport
   const statuses = endpoints.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const [newest] = statuses.toSorted((a, b) => levelIn(b) - levelIn(a));
   if (newest !== undefined) return newest;
-  throw rejected('connection-lost', 'no endpoint responded');
+  throw rejected('connection-lost', `no endpoint responded: ${CHECK_NODES}`);
 }
 
 /**
@@ -40,7 +42,8 @@ export async function nodeStatuses(target: ConnectOptions): Promise<readonly End
   if (spare === undefined) return statuses;
   const endpoints = membersIn(statuses).map(({ endpoint }) => endpoint);
   if (endpoints.length > 0) return await statusOf({ ...target, endpoints });
-  throw rejected('no-leader', `${spare.id} is a replica that holds no data: ${spare.unhealthy}`);
+  const text = `${spare.id} is a replica that holds no data: ${spare.unhealthy}`;
+  throw rejected('no-leader', `${text}; try again, or give a voter with --endpoints`);
 }
 
 /**
@@ -109,7 +112,7 @@ export function checkNoneMissing(missing: readonly string[]): void {
 export function checkAnyResponded(statuses: readonly EndpointStatus[]): void {
   if (statuses.some(({ status }) => status !== undefined)) return;
   const reasons = statuses.map(({ endpoint, error }) => `${endpoint}: ${error}`).join('; ');
-  throw rejected('connection-lost', `no endpoint responded: ${reasons}`);
+  throw rejected('connection-lost', `no endpoint responded: ${reasons}; ${CHECK_NODES}`);
 }
 
 /**

@@ -42,8 +42,8 @@ export function separateOptions(program: Command, args: readonly string[]): read
     args[at - 2] === '--user' || args[at - 1]!.startsWith('--user=');
   const logsIn = args.slice(from).some((arg) => isOption(arg, '--user'));
   if (logsIn && files.length > 0 && !files.some(isForLogin)) {
-    const remedy = 'put the one to log in with directly after --user NAME';
-    throw usageError(`--password-file is ambiguous: of two such options, ${remedy}`);
+    const remedy = 'put the file with your own password directly after --user NAME';
+    throw usageError(`--password-file is ambiguous (your password or the new one): ${remedy}`);
   }
   const own = new Set(files.filter((at) => !isForLogin(at)));
   return args.map((arg, at) => (own.has(at) ? arg.replace('--', '--new-') : arg));

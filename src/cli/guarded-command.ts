@@ -19,8 +19,8 @@ export interface GuardOrder {
 }
 
 const GUARD = fileURLToPath(new URL('lock-guard.js', import.meta.url));
-const ENDED = "the command's watchdog process has ended";
-const ADVICE = 'check what NODE_OPTIONS preloads';
+const ENDED = 'the watchdog process, which kills the command if the lock is lost, has ended';
+const ADVICE = 'check whether it was killed, or a module that NODE_OPTIONS preloads fails';
 const RENEWALS_PER_TTL = 6;
 /**
  * The fraction of the TTL for which the lock counts as held. The rest allows for clock drift, and

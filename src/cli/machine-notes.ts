@@ -37,13 +37,16 @@ export function machineNote(machine: MachineReport): string {
         'see docs/operators/runbooks/diverged-machine.md',
     waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
     lacksHandler
-      ? `machine ${name}: no handler for the pending effects (${effects}): ` +
-        'call `effects` of the machine on every node'
+      ? `machine ${name}: no handler for the pending effects (${effects}), its queued side ` +
+        "effects: register one with the state machine's `effects` method on every node"
       : '',
-    isOld(machine) ? `machine ${name}: an effect has waited for ${waitText(machine)}` : '',
+    isOld(machine)
+      ? `machine ${name}: a side effect has waited for ${waitText(machine)} to be carried out: ` +
+        `see \`holdfast machine effects ${name}\``
+      : '',
     deadLetters === 0
       ? ''
-      : `machine ${name}: dead letters (${deadLetters}): ` +
+      : `machine ${name}: dead letters (${deadLetters}), timers or side effects that failed: ` +
         `see \`holdfast machine dead-letters ${name}\``,
   ];
   return notes.filter((note) => note !== '').join('; ');

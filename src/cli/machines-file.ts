@@ -66,7 +66,7 @@ export async function startMachines({ start }: MachinesFile, node: HoldfastNode)
     await start?.(node);
   } catch (error) {
     const remedy = 'The node keeps running: restart it to call `start` again';
-    node.log('error', `\`start\` of --machines failed: ${messageOf(error)}. ${remedy}`);
+    node.log('error', `\`start\` of the --machines file failed: ${messageOf(error)}. ${remedy}`);
   }
 }
 

@@ -30,7 +30,8 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
 export function ambiguousNumberError(typed: string): string | undefined {
   const text = typed.trim();
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;
-  return `'${text}' may mean ${text.replace('.', '')}: write that, or ${text}0 for the fraction`;
+  const whole = text.replace('.', '');
+  return `'${text}' may mean ${whole} or a decimal fraction: write ${whole}, or ${text}0`;
 }
 
 /** Writes a parsed value as text again, in a form that is not ambiguous: 80.125 is `80.1250`. */

@@ -110,6 +110,6 @@ export async function findPointInTime(
 export function noteUnknown(date: PointInTime | undefined): void {
   if (date === undefined || date.revision > date.timeline.knownAfter) return;
   const { knownAfter } = date.timeline;
-  const rule = `The node that responded started later, at revision ${knownAfter}`;
-  process.stderr.write(`${rule}: it does not know the clients of sessions that ended before.\n`);
+  const rule = 'Client names may be missing: the node that responded started at revision';
+  process.stderr.write(`${rule} ${knownAfter}, and knows none for sessions that ended earlier.\n`);
 }

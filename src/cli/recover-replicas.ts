@@ -52,7 +52,9 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
     } else if (successor) {
       printLine(`${furthest} leads the new cluster ${successor}; the other replicas join it`);
     } else {
-      printLine('nothing was changed. If a majority can come back, start it instead');
+      printLine(
+        'nothing was changed. If a majority of the voters can come back, start them instead',
+      );
       printLine(`to abandon the cluster, repeat the command with --abandon ${clusterId}`);
     }
   } finally {
@@ -155,6 +157,7 @@ async function recoverAt(
     }
   }
   const why = 'reason' in result ? result.reason : 'it is not the leader yet';
-  const text = `the recovery may or may not have happened (${why}): read the replica's log`;
+  const remedy = "run `holdfast status`, and read the replica's log";
+  const text = `the recovery may or may not have happened (${why}): ${remedy}`;
   throw new HoldfastError('timeout', text, { outcome: 'unknown' });
 }

@@ -42,7 +42,7 @@ export async function restoreInto(
   const { id, cluster, bumpRevision, passwords } = flags;
   const data = resolve(flags.data);
   const kind = durableKind(flags.store, data);
-  if (hasOtherFiles(data, kind)) throw notEmpty(flags.data, 'give another');
+  if (hasOtherFiles(data, kind)) throw notEmpty(flags.data);
   const options = {
     file,
     id,
@@ -62,14 +62,14 @@ export async function restoreInto(
     // These codes are also those of a backup that cannot be read.
     const mayBeOfStore = hadStore && (code === 'corrupt-data' || code === 'wrong-version');
     if (code === 'data-in-use' || (mayBeOfStore && !(await opens(store)))) {
-      throw notEmpty(flags.data, 'give another');
+      throw notEmpty(flags.data);
     }
     if (code !== 'configuration-mismatch') throw error;
-    throw notEmpty(flags.data, 'give another, or start its node if a restore has completed it');
+    throw notEmpty(flags.data, ', or, if an earlier restore filled it, start its node');
   });
   if (storeKindsIn(data).every((one) => one === kind)) return restored;
   await store.destroy();
-  throw notEmpty(flags.data, 'and a node has created a store there meanwhile: give another');
+  throw notEmpty(flags.data, ', since a node created a store there during the restore');
 }
 
 async function opens(store: LogStore): Promise<boolean> {
@@ -90,8 +90,8 @@ function hasOtherFiles(data: string, kind: DurableKind): boolean {
   }
 }
 
-function notEmpty(shown: string, remedy: string): HoldfastError {
-  const text = `'${shown}' is not an empty directory: a restore needs one, ${remedy}`;
+function notEmpty(shown: string, more = ''): HoldfastError {
+  const text = `'${shown}' is not an empty directory: restore into another with --data${more}`;
   return new HoldfastError('data-directory', text);
 }
 

@@ -85,5 +85,7 @@ export function rightIn(
   if (!name.endsWith('*')) return { ...names, prefix: name };
   const prefix = name.slice(0, -1);
   const all = prefix === '' ? 'all names' : 'all names that begin with it';
-  throw usageError(`prefixes do not support wildcards: '${prefix}' stands for ${all}`);
+  throw usageError(
+    `prefixes do not support wildcards: '${prefix}' stands for ${all}, so remove the *`,
+  );
 }

@@ -73,7 +73,7 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
   const kinds = storeKindsIn(directory);
   if (kinds.length > 1) {
     const found = `'${directory}' holds the data of a ${kinds.join(' store and of a ')} store`;
-    const remedy = 'run it again, with the kind to keep as --to';
+    const remedy = 'run `holdfast change-store` again, with the kind to keep as --to';
     throw new HoldfastError(
       'data-directory',
       `${found}, since change-store was interrupted: ${remedy}`,

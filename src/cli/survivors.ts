@@ -55,7 +55,7 @@ export function survey(survivors: readonly Survivor[], best: Survivor): string[]
     lines.push(`the members are ${members.join(', ')}: ${rule}`);
   }
   lines.push(
-    'nothing was changed. If a majority can come back, start it instead',
+    'nothing was changed. If a majority of the voters can come back, start them instead',
     `to abandon the cluster, repeat the command with --abandon ${clusterId}`,
   );
   return lines;

@@ -83,12 +83,12 @@ function comparisonOf(words: readonly string[], statement: string): Comparison {
     return compare[target](key);
   }
   if (operand === undefined || words.length !== 4 || !hasName(OPERATORS, operator)) {
-    throw badStatement(statement, 'if TARGET KEY =|!=|<|> OPERAND, or if exists|absent KEY');
+    throw badStatement(statement, 'write if TARGET KEY =|!=|<|> OPERAND, or if exists|absent KEY');
   }
   const how = OPERATORS[operator];
   if (target === 'value') return compare.value(key)[how](operand);
   if (!hasName(NUMBERS, target)) {
-    throw badStatement(statement, 'compares version, create, mod, session or value');
+    throw badStatement(statement, 'a condition compares version, create, mod, session or value');
   }
   return NUMBERS[target](key)[how](wholeNumber(operand, statement));
 }
@@ -134,7 +134,7 @@ function operationOf(words: readonly string[], statement: string): TypedOp {
     throw badStatement(statement, `operations are ${Object.keys(MAKERS).join(', ')}`);
   }
   if (args.length < maker.least || args.length > maker.most) {
-    throw badStatement(statement, `wrong number of words for ${name}: see txn --help`);
+    throw badStatement(statement, `wrong number of words for ${name}`);
   }
   return { words, operation: maker.make(args, statement) };
 }

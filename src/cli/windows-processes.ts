@@ -111,7 +111,7 @@ function warnOfListers(): void {
   if (hasWarned) return;
   hasWarned = true;
   process.emitWarning(
-    'wmic and PowerShell fail, so children of the command may outlive its lock: ' +
-      'check that this user can run PowerShell',
+    'cannot list processes with wmic or PowerShell, so children of the command may outlive its ' +
+      'lock: check that this user can run PowerShell',
   );
 }

@@ -77,6 +77,12 @@ test('[CONF-15] a pair that does not fit, or is missing, is logged once', async 
   for (let i = 0; i < 4; i++) await files.check();
   assert.deepEqual(taken, []);
   assert.equal(lines.length, 2);
-  assert.match(lines[0] ?? '', /^error cannot read the PEM file.*the current one stays in use/);
-  assert.match(lines[1] ?? '', /^error the key belongs to another one; the current one stays/);
+  assert.match(
+    lines[0] ?? '',
+    /^error cannot read the PEM file.*the current certificate stays in use/,
+  );
+  assert.match(
+    lines[1] ?? '',
+    /^error the key belongs to another one; the current certificate stays/,
+  );
 });

@@ -40,7 +40,7 @@ test('[JOB-40] a schedule is shown, run, and discarded once it is dormant', asyn
   assert.deepEqual([again.code, again.stdout], [0, id]);
   assert.match(again.stderr, /No run was added/);
   await until('a run', async () => (await client.jobs.list())[0]?.state === 'running');
-  await rejected(1, /left report: .*a process declares/, 'jobs', 'discard', 'report');
+  await rejected(1, /could not discard report: .*a process declares/, 'jobs', 'discard', 'report');
   finish();
   await client.jobs.stop();
   assert.match(await ok('jobs'), /Tokyo +- +\d.*:\d\d +0 +0 +0 +0 +dormant$/m);

@@ -70,10 +70,10 @@ test('[CLI-183] the guard survives a preloaded module that prints', async () => 
 test('[CLI-183] a guard that ends is reported', async () => {
   const early = await lockWithPreload('process.exit(1)', 'early', 'echo begun').result;
   assert.deepEqual([early.code, early.stdout], [1, '']);
-  assert.match(early.stderr, /watchdog process has ended/);
+  assert.match(early.stderr, /watchdog process, .* has ended/);
   const source = `process.stdin.once('data', () => process.exit(1))`;
   const running = lockWithPreload(source, 'later', 'exec sleep 20');
-  await running.printed(/warning: .* watchdog process has ended/);
+  await running.printed(/warning: .* watchdog process, .* has ended/);
   running.kill('SIGTERM');
   await running.result;
 });

@@ -268,5 +268,9 @@ test('[SM-224] `status` names an effect that has waited for a quarter of an hour
   const machine = { name: 'jobs', version: 1, newest: 1, waitsFor: '', bytes: 0, timers: 0 };
   const noteAfter = (minutes: number): string =>
     machineNote({ ...machine, effects: 1, lacksHandler: false, oldestEffectMs: minutes * 60_000 });
-  assert.deepEqual([14, 17].map(noteAfter), ['', 'machine jobs: an effect has waited for 17m']);
+  assert.deepEqual([14, 17].map(noteAfter), [
+    '',
+    'machine jobs: a side effect has waited for 17m to be carried out: ' +
+      'see `holdfast machine effects jobs`',
+  ]);
 });

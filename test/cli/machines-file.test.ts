@@ -40,7 +40,7 @@ test('[SM-225] `serve` runs the machines of a file, and `recover` reads their st
   ): Promise<void> => {
     const node = startCli(['serve', '--config', config]);
     t.after(() => node.kill('SIGKILL'));
-    await node.printed(/error `start` of --machines failed: half done/);
+    await node.printed(/error `start` of the --machines file failed: half done/);
     await use(node.printed);
     node.kill('SIGTERM');
     assert.equal((await node.result).code, 0);

@@ -93,7 +93,7 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const late = await machine('drop', 'queue', '--yes', '--timeout', '2s');
   assert.match(
     late.stderr,
-    / member-missing: c does not respond .*: start it with the machine until/,
+    / member-missing: c does not respond .*: start it with the code of queue until/,
   );
   assert.deepEqual([late.stdout, late.code], ['OK\n', 4]);
 });

@@ -97,7 +97,7 @@ test('[SM-855] [CLI-68] the operator overrules a wrong leader', async () => {
   const unnamed = await verify(cluster, '--repair');
   assert.match(
     unnamed.stderr,
-    /different results from machine orders than b, c .*nothing was changed/,
+    /different results from state machine orders than b, c .*nothing was changed/,
   );
   assert.match(unnamed.stderr, FROM);
   assert.deepEqual([unnamed.code, await cluster.node('a').machine(right).query()], [1, [12]]);

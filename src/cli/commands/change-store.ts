@@ -61,7 +61,8 @@ ${examples('holdfast change-store --data data/a --to file')}`,
 /** Converts the store while the data directory is locked, and returns the store's former kind. */
 async function changeStore({ data: shown }: ChangeStoreFlags, to: DurableKind) {
   const data = resolve(shown);
-  if (storeKindsIn(data).length === 0) throw nothingToMove(`'${shown}' holds no store`);
+  if (storeKindsIn(data).length === 0)
+    throw nothingToMove(`'${shown}' holds no store (check --data)`);
   return await whileLocked(data, (stillLocked) => changeLocked(data, shown, to, stillLocked));
 }
 

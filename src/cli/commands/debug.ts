@@ -71,7 +71,10 @@ ${examples(
       }
       const incomplete = nodes.filter(({ problem }) => problem !== '');
       checkNoneMissing(
-        incomplete.map(({ id, endpoint, problem }) => `${id || endpoint}: ${problem}`),
+        incomplete.map(
+          ({ id, endpoint, problem }) =>
+            `${id || endpoint}: ${problem} (the archive is incomplete)`,
+        ),
       );
     });
 }

@@ -109,8 +109,8 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
         printResult(options.format, { [done]: count, left }, `${count} ${done}`);
         const more = left.length > 1 ? ` and ${left.length - 1} more` : '';
         if (left.length === 0) return;
-        const remedy = `To see why it was not ${done}, run \`holdfast jobs list\``;
-        throw rejected('not-found', `left ${left[0]}${more}: ${reasons}. ${remedy}`);
+        const remedy = 'See its state with `holdfast jobs list`';
+        throw rejected('not-found', `could not ${action} ${left[0]}${more}: ${reasons}. ${remedy}`);
       };
       await withClient(command, settle, { exactlyOnce: true });
     });

@@ -44,7 +44,8 @@ interface HolderFlags extends SessionFlag {
 function holderIn(flags: HolderFlags): LockRef | undefined {
   if (flags.token === undefined) return undefined;
   const { session } = sessionFlag(flags);
-  if (session === undefined) throw usageError('--token needs --session: `lock` prints both');
+  if (session === undefined)
+    throw usageError('--token needs --session: `holdfast lock` prints both');
   return { session, token: numberOption('--token', flags.token) };
 }
 
@@ -62,7 +63,7 @@ async function asHolder<Result>(
     .then(change(client.op))
     .commit({ session: holder.session });
   if (outcome.succeeded) return outcome.results[0];
-  const text = `token ${holder.token} does not hold lock '${name}'`;
+  const text = `lock '${name}' is not held with the fencing token ${holder.token}`;
   throw rejected('not-held', `${text}: acquire the lock again, and then read the key again`);
 }
 

@@ -135,13 +135,13 @@ async function membersNeedingCode(
   const statuses = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
   return statuses.flatMap(({ status, error }, i) => {
     const { id } = members[i]!;
-    const end = 'until its log says that the node can start without the machine';
+    const end = 'until its log says that it can start without that state machine';
     if (status === undefined)
-      return [`${id} does not respond (${error}): start it with the machine ${end}`];
+      return [`${id} does not respond (${error}): start it with the code of ${name} ${end}`];
     const dropped = status.droppedMachines?.find((one) => one.name === name);
     return dropped?.isNeeded === false
       ? []
-      : [`${id} has not saved its state yet: keep the machine ${end}`];
+      : [`${id} has not saved its state yet: keep the code of ${name} there ${end}`];
   });
 }
 

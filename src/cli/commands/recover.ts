@@ -109,7 +109,7 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
     printLine(`the old directory is ${kept}`);
     if (flags.peers === undefined) {
       printLine(`next, start ${survivor.node} without --peers, and let the others join it`);
-      printLine('then add --peers, or it would bootstrap a second cluster after losing its disk');
+      printLine('then add --peers: without it, a node that loses its disk starts a second cluster');
     }
   }
 }
@@ -168,7 +168,8 @@ async function recover(
     rmSync(rescued.file);
     const text = `--abandon is '${flags.abandon}', but ${data} belongs to the cluster`;
     throw usageError(
-      `${text} ${rescued.clusterId}. If an earlier recovery created that, nothing is left to do`,
+      `${text} ${rescued.clusterId}. If an earlier recovery created that cluster, ` +
+        'nothing is left to do; otherwise correct --abandon',
     );
   }
   const survivor = { ...rescued, file: rescued.file.replace(/\.new$/, '') };
@@ -180,7 +181,7 @@ function existing(data: string): string {
   if (!existsSync(data)) throw new HoldfastError('data-directory', `'${data}' does not exist`);
   if (storeKindsIn(data).length > 0) return resolve(data);
   const remedy =
-    'the store of an embedded node is backed up by calling `backupStore` in its program';
+    'check --data, or back up an embedded node by calling `backupStore` in its program';
   const text = `'${data}' is not a data directory of \`holdfast serve\`: ${remedy}`;
   throw new HoldfastError('data-directory', `${text}; see docs/operators/runbooks/lost-nodes.md`);
 }

@@ -146,7 +146,8 @@ function addShow(session: Command): void {
       const wanted = numberOption('session id', id);
       await withClient(command, async ({ client, options: { format } }) => {
         const found = await client.registry.session(wanted);
-        if (found === undefined) throw rejected('session-expired', `session ${id} is not open`);
+        const ended = `session ${id} is not open: see \`holdfast session list\``;
+        if (found === undefined) throw rejected('session-expired', ended);
         if (format === 'json') return printJson(sessionJson(found));
         await printList(format, rowsOf(found), FIELDS);
       });

@@ -196,8 +196,9 @@ ${examples(
       printResult(format, { ...restored, data: flags.data }, restoredLine(restored, flags));
       const needed = restored.etcd?.maxCommandBytes;
       if (needed === undefined) return;
+      const text = 'some restored values are too large to write again with the default settings';
       const remedy = `start all nodes with --set maxCommandBytes=${needed}`;
-      process.stderr.write(`warning: to write the largest values again, ${remedy}\n`);
+      process.stderr.write(`warning: ${text}: ${remedy}\n`);
     });
 }
 

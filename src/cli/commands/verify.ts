@@ -168,7 +168,7 @@ function doubtAbout({ members }: Verification): string | undefined {
   if (right.length === 0) return 'no majority agrees, so it is unknown which replica is right';
   if (right.some(({ unserved }) => unserved === undefined)) return undefined;
   const [ids, name] = [right.map(({ id }) => id).join(', '), right[0]!.unserved![0]];
-  return `clients received different results from machine ${name} than ${ids} computed`;
+  return `clients received different results from state machine ${name} than ${ids} computed`;
 }
 
 async function verifyWithProgress(
@@ -208,8 +208,8 @@ const UNEQUAL_RULES =
   'the `apply` of a state machine uses a clock, randomness or something else outside its ' +
   'arguments, or the nodes have different code or Node.js. Correct that, then run';
 const TOKENS_MAY_REPEAT =
-  'if the machine changes keys, events or timers, fencing tokens may repeat. Before you use ' +
-  'locks again, see `holdfast machine accept --help`';
+  'the repair may lower the revision: if the state machine changes keys, events or timers, ' +
+  'fencing tokens may repeat. Before you use locks again, see `holdfast machine accept --help`';
 const REPAIR_FROM =
   '`holdfast verify --repair --from ID` with the node whose state you want to keep';
 
@@ -225,7 +225,7 @@ function end(verification: Verification, { from, repair }: VerifyFlags): void {
     throw rejected('diverged', `${names.join(', ')} differ from ${against}${cause}`);
   }
   if (repair === true && members.some(({ unserved }) => unserved !== undefined)) {
-    throw rejected('diverged', `a machine has diverged meanwhile: run ${REPAIR_FROM}`);
+    throw rejected('diverged', `a state machine diverged during the repair: run ${REPAIR_FROM}`);
   }
   checkCompared(verification, 'no difference found, but');
 }

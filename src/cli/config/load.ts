@@ -53,7 +53,9 @@ export function checkConfig(
     const [first, second] = [given.get(one), given.get(other)];
     if (first === undefined || second === undefined || isOff(first) || isOff(second)) continue;
     if (strength(one) === strength(other)) {
-      throw usageError(`${first.place} and ${second.place} exclude each other: ${rule}`);
+      throw usageError(
+        `${first.place} and ${second.place} exclude each other: ${rule}; remove one`,
+      );
     }
     given.delete(strength(one) < strength(other) ? other : one);
   }
@@ -82,8 +84,9 @@ export function checkConfig(
 
 const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'ephemeral', 'restore'] as const;
 const CREATE_ADVICE =
-  '. With true, a service that has lost all its stores starts empty. For important data, give ' +
-  'a date shortly after the first deploy';
+  '. It says whether replicas may bootstrap a new cluster: true, false, or until a date. With ' +
+  'true, a service that has lost all its data starts empty. For important data, give a date ' +
+  'shortly after the first deploy';
 
 /**
  * Checks the required settings: `create` for a replica, `id` and `listen` for a node with fixed
@@ -108,12 +111,12 @@ function checkNeeded(given: Settings): void {
  * with the higher precedence wins.
  */
 const EXCLUSIVE = [
-  ['join', 'peers', '--peers names the initial members'],
-  ['discover', 'id', 'replicas generate their own ids'],
-  ['discover', 'peers', 'replicas find each other'],
-  ['discover', 'join', 'replicas join automatically'],
-  ['discover', 'route', 'replicas have no fixed ids'],
-  ['token', 'token-file', 'give the join token only once'],
+  ['join', 'peers', '--peers bootstraps a cluster, --join joins an existing one'],
+  ['discover', 'id', 'with --discover, nodes generate their own ids'],
+  ['discover', 'peers', 'with --discover, nodes find each other'],
+  ['discover', 'join', 'with --discover, nodes join automatically'],
+  ['discover', 'route', 'with --discover, nodes have no fixed ids'],
+  ['token', 'token-file', 'both give the join token'],
   ['verbose', 'log-level', '--verbose means --log-level debug'],
 ] as const;
 

@@ -54,13 +54,15 @@ function areFlags(flags: unknown): boolean {
 function consulRecord(key: unknown, value: unknown): Parsed {
   const parsed = encodedRecord(key, undefined, value);
   if (parsed.type !== 'bad') return parsed;
-  return bad(`a record with "flags" is read as one of Consul, with a base64 value; ${REMEDY}`);
+  return bad(
+    `a record with "flags" is read as a Consul export, whose value must be base64; ${REMEDY}`,
+  );
 }
 
 function etcdRecord({ key, value }: JsonObject): Parsed {
   const parsed = encodedRecord(key, BASE64, value);
   if (parsed.type !== 'bad') return parsed;
-  return bad(`a record of etcd has its key and value in base64; ${REMEDY}`);
+  return bad(`this looks like an etcd export, whose key and value must be base64; ${REMEDY}`);
 }
 
 function encodedRecord(key: unknown, keyEncoding: string | undefined, value: unknown): Parsed {

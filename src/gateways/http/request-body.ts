@@ -84,7 +84,7 @@ export class RequestBody implements HttpBody {
     this.#chunkBytes += chunk.length;
     if (++this.#chunks > FREE_CHUNKS + this.#chunkBytes / MIN_CHUNK_BYTES) {
       const reason = `a body of ${this.#chunkBytes} bytes in ${this.#chunks} chunks`;
-      this.#connection.cut('protocol', reason);
+      this.#connection.cut('protocol', `${reason}, which are too small`);
     }
     if (this.#state !== 'open') return;
     const at = this.#length;
@@ -129,7 +129,8 @@ export class RequestBody implements HttpBody {
     const state = this.#state;
     if (state === 'too-long')
       throw new HttpError(413, `the request body must not exceed ${this.maxBytes} bytes`);
-    if (state === 'dropped') throw new HttpError(400, 'the body is not complete');
+    if (state === 'dropped')
+      throw new HttpError(400, 'the request body is not complete: send the request again');
     return { bytes: this.#buffer.subarray(0, this.#length), isLast: state === 'complete' };
   }
 }

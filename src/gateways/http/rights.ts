@@ -62,7 +62,10 @@ export function unauthenticatedError(): HttpError {
 
 export function spareError(): HttpError {
   const remedy = 'open the page of a voter, which `holdfast member list` names';
-  return new HttpError(403, `this replica is a spare, with neither data nor users: ${remedy}`);
+  return new HttpError(
+    403,
+    `this replica is a spare, which holds no data and cannot log users in: ${remedy}`,
+  );
 }
 
 /** Whether a web page made the request. Browsers send at least `Origin` with each POST. */
@@ -109,7 +112,7 @@ function checkOrigin({ headers }: HttpRequest): void {
   const site = headers['sec-fetch-site'];
   const isOwnPage = origin === undefined || hostAndPortIn(origin) === host.toLowerCase();
   if (isOwnPage && (site === undefined || site === 'same-origin' || site === 'none')) return;
-  throw new HttpError(403, 'cross-site requests are not allowed');
+  throw new HttpError(403, "cross-site requests are not allowed: open the node's own page");
 }
 
 /** The host and port in a URL; undefined when it has none. */

@@ -59,7 +59,9 @@ export class HttpApiServer implements RequestHandler {
       this.#connections.get(socket as Socket)?.failed(error);
     });
     this.#server.on('connect', ({ socket }: IncomingMessage) => {
-      this.#connections.get(socket)?.tracked.cut('protocol', 'this port is not a proxy');
+      this.#connections
+        .get(socket)
+        ?.tracked.cut('protocol', 'it sent CONNECT, but this port is not a proxy');
     });
   }
 

@@ -87,7 +87,8 @@ const FAULTS: Readonly<Partial<Record<ErrorCode, EtcdFault>>> = {
 export function statusOf(error: unknown): Status {
   if (error instanceof StatusError) return error;
   if (error instanceof MalformedBytesError) {
-    const message = `grpc: error unmarshalling request: ${error.message}`;
+    const remedy = "check that the client sends valid protobuf messages of etcd's v3 API";
+    const message = `grpc: error unmarshalling request: ${error.message}; ${remedy}`;
     return { code: StatusCode.internal, message };
   }
   if (!(error instanceof HoldfastError)) {

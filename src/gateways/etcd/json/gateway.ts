@@ -86,7 +86,7 @@ async function deliver(
 function reject(method: JsonMethod | undefined, { request, response }: HttpExchange): void {
   const code = StatusCode.unimplemented;
   if (method === undefined) {
-    const message = 'the API of etcd has no such path';
+    const message = "etcd's API has no such path: its paths look like /v3/kv/range";
     respond(response, 404, errorBody({ code: StatusCode.notFound, message }));
   } else if (request.headers.upgrade?.toLowerCase() === 'websocket') {
     respond(response, 501, errorBody({ code, message: NO_WEBSOCKETS }));

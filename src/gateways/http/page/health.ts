@@ -39,7 +39,7 @@ export function headlineOf(view: ClusterView): Headline {
     };
   }
   if (view.isSpare === true) {
-    const sentence = 'It holds no data. The page of a voter shows keys, locks and sessions.';
+    const sentence = 'It holds no data. Open the page of a voter for keys, locks and sessions.';
     if (view.leader !== undefined)
       return { severity: 'good', title: `${node} is a spare`, sentence };
     return { severity: 'bad', title: `${node} is a spare, and knows no leader`, sentence };
