@@ -128,8 +128,8 @@ export class HoldfastError extends Error {
 /** The remedy for a node whose stored data is damaged. */
 export const REPLACE_STORE: string =
   "If a majority of the voters is healthy, move this node's data aside, and start it with an " +
-  'empty store and either all members in --peers, or --join. It resyncs, and need not be ' +
-  'removed first. Otherwise see docs/operators/runbooks/lost-nodes.md';
+  'empty store and all members as its peers (a replica that uses discovery needs no peers). It ' +
+  'resyncs, and need not be removed first. Otherwise see docs/operators/runbooks/lost-nodes.md';
 
 /** Returns the `internal` error for something that only a bug can cause. */
 export function bugError(what: string, options?: HoldfastErrorOptions): HoldfastError {

@@ -1,13 +1,7 @@
 /** The errors that all stores have in common. */
-import { HoldfastError, throwIfNewer, messageOf } from '../base/index.ts';
+import { HoldfastError, throwIfNewer, messageOf, REPLACE_STORE } from '../base/index.ts';
 import type { LogIndex } from '../raft/index.ts';
 import type { CorruptionDetails } from './contract.ts';
-
-/** Holds for `serve` and for embedded nodes, with fixed peers or with discovery. */
-const DAMAGE_REMEDY =
-  "If a majority of the voters is healthy, move this node's data aside, and start it with an " +
-  'empty store and all members as its peers (a replica that uses discovery needs no peers). It ' +
-  'resyncs, and need not be removed first. Otherwise see docs/operators/runbooks/lost-nodes.md';
 
 /** The error for damaged data. `cause` has the details. */
 export function corruptDataError(
@@ -20,7 +14,7 @@ export function corruptDataError(
   const location = index === undefined ? record : `${record} ${index}`;
   return new HoldfastError(
     'corrupt-data',
-    `the stored ${location} is damaged (${found}). ${DAMAGE_REMEDY}`,
+    `the stored ${location} is damaged (${found}). ${REPLACE_STORE}`,
     { cause: details },
   );
 }
