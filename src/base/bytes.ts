@@ -82,13 +82,16 @@ export class ByteWriter {
   /** Writes a whole number from 0 to 2^53 - 1 as a LEB128 varint. */
   varint(value: number): this {
     this.#reserve(8);
+    if (value === Infinity) throw new RangeError('a varint is finite');
+    const bytes = this.#bytes;
+    let at = this.#length;
     let rest = value;
     while (rest >= 0x80) {
-      if (rest === Infinity) throw new RangeError('a varint is finite');
-      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
+      bytes[at++] = (rest & 0x7f) | 0x80;
       rest = rest < TWO_POW_32 ? rest >>> 7 : Math.floor(rest / 0x80);
     }
-    this.#bytes[this.#length++] = rest;
+    bytes[at] = rest;
+    this.#length = at + 1;
     return this;
   }
 
@@ -196,13 +199,17 @@ export class ByteReader {
   }
 
   varint(): number {
+    const bytes = this.#bytes;
+    const begin = this.#offset;
     let value = 0;
     let scale = 1;
-    for (let i = 0; i < 8; i++) {
-      const byte = this.u8();
+    for (let at = begin; at < begin + 8; at++) {
+      if (at >= bytes.length) throw new MalformedBytesError(`1 bytes wanted at ${at}, 0 left`);
+      const byte = bytes[at]!;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
         if (value > Number.MAX_SAFE_INTEGER) break;
+        this.#offset = at + 1;
         return value;
       }
       scale *= 0x80;

@@ -182,7 +182,7 @@ export class WriteBatcher {
   }
 
   #settleEach(batch: readonly Part[], result: LinkResult, tookMs: number): void {
-    const { response } = result;
+    const { response, sentAtMs, wasInDoubt } = result;
     let results: readonly Uint8Array[];
     try {
       const split = (payload: Uint8Array): readonly Uint8Array[] =>
@@ -198,7 +198,8 @@ export class WriteBatcher {
       if (outcome === undefined) return;
       const payload = results[i]!;
       if (payload.length > 0) {
-        outcome.onResponse({ ...result, response: { type: 'ok', id: response.id, payload } });
+        const own = { type: 'ok', id: response.id, payload } as const;
+        outcome.onResponse({ response: own, sentAtMs, wasInDoubt });
         return;
       }
       // The node left this write's result out of the response. Resend the write alone: the registry

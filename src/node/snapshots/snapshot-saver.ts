@@ -18,7 +18,7 @@ import { UnsavedPermissions } from './unsaved-permissions.ts';
  * by `leastGainMs`, and by `gainPerSave` times the CPU time of saving. With a factor of 4, a
  * follower spent a fifth of its time on snapshots while clients overwrote the same keys.
  */
-const RUNNING = { leastGainMs: 1000, gainPerSave: 12 };
+const RUNNING = { leastGainMs: 5000, gainPerSave: 12 };
 /**
  * The thresholds at which a stopping node saves its state. They are lower than `RUNNING`: the node
  * has no other work, and a restart is certain.
