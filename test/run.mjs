@@ -196,7 +196,7 @@ const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
  * Each process first spends about 3 s on loading and optimizing the code, so many quick files share
  * one. Slow files need smaller groups, or the last process would run alone for minutes.
  */
-const FILES_PER_PROCESS = isLong || wanted.length > 0 ? 4 : 30;
+const FILES_PER_PROCESS = isLong ? 4 : wanted.length === 0 ? 30 : isQuick ? 10 : 4;
 /** A file that measures the heap gets its own process, too. */
 const MEASURES_HEAP = /--expose-gc/;
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
@@ -286,8 +286,9 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 // The runner starts its processes with the options of this one. They share two cores, so a garbage
 // collector with more threads only costs more.
 process.execArgv.push('--single-threaded-gc');
-// Source maps make the start of a process a third slower, so only a run of chosen files has them.
-if (wanted.length > 0) process.execArgv.push('--enable-source-maps');
+// Source maps make the start of a process a third slower, so only a run of chosen files has them,
+// and not in CI.
+if (wanted.length > 0 && !isQuick) process.execArgv.push('--enable-source-maps');
 const runs = pools.map((groups) => {
   const files = groups.map(({ entry }) => entry);
   const events = run({ files, concurrency: PROCESSES, signal: abort.signal });

@@ -15,6 +15,7 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 const IS_LONG = process.env['HOLDFAST_LONG'] !== undefined;
 const LONG = { skip: !IS_LONG };
 const SEED = 3;
+const LAST_DRAWN_SEED = process.env['TEST_QUICK'] === '1' ? 3 : 7;
 const overrides: RunOverrides = {
   workload: 'machine-jobs',
   nodes: 3,
@@ -76,7 +77,7 @@ test('[SM-241] no node differs while the level rises from 3 to 4 under jobs', LO
 });
 
 test('[SM-240] jobs are kept under the faults that seeds draw', LONG, async () => {
-  for (let seed = 2; seed <= 7; seed++) {
+  for (let seed = 2; seed <= LAST_DRAWN_SEED; seed++) {
     const drawn = { workload: overrides.workload, faultsMs: 5_000 };
     assertPassed((await runSimulation({ seed, overrides: drawn })).record);
   }

@@ -7,6 +7,7 @@ import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const isLong = process.env['HOLDFAST_LONG'] !== undefined;
 const skip = !isLong;
+const isQuick = process.env['TEST_QUICK'] === '1';
 
 const PLAIN: Partial<Scenario> = {
   size: 3,
@@ -37,12 +38,6 @@ function calm(changes: readonly Change[], more: Partial<Scenario> = {}): Partial
 }
 
 test('[KIT-430] random runs of replicas pass, and meet the situations that matter', async () => {
-  const met = new Set<string>();
-  for (let seed = 1; seed <= (isLong ? 50 : 2); seed++) {
-    const { situations, operations } = await passes(seed);
-    assert.ok(operations > 0);
-    for (const name of Object.keys(situations)) met.add(name);
-  }
   const rare = [
     'addressReused',
     'bootstrappedAgain',
@@ -50,8 +45,13 @@ test('[KIT-430] random runs of replicas pass, and meet the situations that matte
     'releaseRejected',
     'rollback',
   ];
-  const wanted = isLong ? [...rare, 'resumed', 'storeEmptied', 'partition'] : ['bootstrapped'];
-  const missing = wanted.filter((name) => !met.has(name));
+  let missing = isLong ? [...rare, 'resumed', 'storeEmptied', 'partition'] : ['bootstrapped'];
+  for (let seed = 1; seed <= (isLong ? 50 : 2); seed++) {
+    const { situations, operations } = await passes(seed);
+    assert.ok(operations > 0);
+    missing = missing.filter((name) => !Object.hasOwn(situations, name));
+    if (isQuick && missing.length === 0) break;
+  }
   assert.deepEqual(missing, []);
 });
 

@@ -1,4 +1,4 @@
-/** Runs `.ci/run` with a stand-in for npm. */
+/** Runs `.ci/run` with stand-ins for npm and for Debian's tools. */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,6 +23,13 @@ case " $HANGS " in *" $name "*)
 esac
 `;
 
+/** Every package is missing. A slow installation shows whether the suites wait for it. */
+const DEBIAN = {
+  dpkg: 'exit 1',
+  'apt-get': 'sleep "${APT_SECONDS:-0}"; echo "apt-get $1 has ended"; exit "${APT_CODE:-0}"',
+  systemctl: 'exit 1',
+};
+
 interface Run {
   readonly code: number | null;
   readonly output: string;
@@ -42,6 +49,9 @@ async function run(
 ): Promise<Run> {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-ci-'));
   writeFileSync(join(directory, 'npm'), NPM, { mode: 0o755 });
+  for (const [name, code] of Object.entries(DEBIAN)) {
+    writeFileSync(join(directory, name), `#!/bin/sh\n${code}\n`, { mode: 0o755 });
+  }
   const env = {
     PATH: `${directory}${delimiter}${process.env['PATH']}`,
     STAND_IN: directory,
@@ -64,7 +74,7 @@ describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, (
   test("the workflow's jobs run each suite of the whole script once", async () => {
     const whole = await run([]);
     assert.equal(whole.code, 0, whole.output);
-    assert.deepEqual(whole.calls.slice(0, 3), ['ci', 'test', 'test:long']);
+    assert.deepEqual(whole.calls.slice(0, 4), ['ci', 'lint:format', 'test', 'test:long']);
     const workflow = parse(readFileSync('.github/workflows/ci.yml', 'utf8')) as {
       jobs: { ci: { strategy: { matrix: { part: string[] } } } };
     };
@@ -75,6 +85,15 @@ describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, (
       suites.push(...calls.slice(1));
     }
     assert.deepEqual(suites.toSorted(), whole.calls.slice(1).toSorted());
+  });
+
+  test("the tests wait for Debian's packages, and also run if apt fails", async () => {
+    const slow = await run([], { APT_SECONDS: '1' });
+    assert.match(slow.output, /^apt-get install has ended$[^]*^output of test$/m);
+    const failed = await run([], { APT_CODE: '100' });
+    assert.equal(failed.code, 0, failed.output);
+    assert.ok(failed.calls.includes('test:etcd'));
+    assert.doesNotMatch((await run(['test'])).output, /apt-get/);
   });
 
   test('a failed suite fails the run, and later suites still run', async () => {

@@ -22,6 +22,9 @@ const PARTS = cpus().length + 1;
  * So it runs alone, and not with `--quick`.
  */
 const BUSY = 'TestCtlV3AuthCertCNWithWithConcurrentOperation';
+/** Many tests are repeated with other settings of TLS. `--quick` repeats only these. */
+const REPEATED_WHEN_QUICK = ['TestCtlV3Put', 'TestCtlV3Watch', 'TestCtlV3MemberRemove'];
+const TLS_VARIANT = /(No|Client|ClientAuto|Peer)TLS$/;
 
 export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check: runSuite };
 
@@ -29,7 +32,8 @@ async function runSuite(context: SuiteContext): Promise<void> {
   const { directory, guard, report, only, isQuick } = context;
   const program = await buildTests(directory, await programsIn(directory));
   const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
-  const names = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
+  const all = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
+  const names = isQuick ? all.filter((name) => !isSpareVariant(name, all)) : all;
   let [passed, excepted] = [0, 0];
   const onOutcome: OnOutcome = (name, isGood, output) => {
     const reason = EXCEPTIONS[name];
@@ -66,6 +70,11 @@ async function programsIn(directory: string): Promise<string> {
   );
   chmodSync(etcd, 0o755);
   return programs;
+}
+
+function isSpareVariant(name: string, all: readonly string[]): boolean {
+  const plain = name.replace(TLS_VARIANT, '');
+  return plain !== name && all.includes(plain) && !REPEATED_WHEN_QUICK.includes(plain);
 }
 
 function isNotMeant(name: string): boolean {

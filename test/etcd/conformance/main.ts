@@ -5,8 +5,8 @@
  * - `--judges a,b`: only these suites
  * - `--calls N`, `--seed N`: the number and seed of the random calls that a real etcd gets, too
  * - `--only REGEXP`: some of etcd's own tests
- * - `--quick`: the short form for CI, with 8,000 random calls and smaller mirrors, and without one
- *   of etcd's tests
+ * - `--quick`: the short form for CI, with 8,000 random calls and smaller mirrors. Of etcd's tests
+ *   it leaves out a slow one, and most repetitions with other settings of TLS
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync } from 'node:fs';
