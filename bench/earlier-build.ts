@@ -15,7 +15,7 @@ export interface EarlierBuild {
 
 const SHORT_HASH = 8;
 
-/** Compiles it from the history, or takes it from `dist/releases`. */
+/** Builds it from the history as for packing, or takes it from `dist/releases`. */
 export function earlierBuild(name: string): EarlierBuild {
   const release =
     name === 'release'
@@ -24,7 +24,7 @@ export function earlierBuild(name: string): EarlierBuild {
   if (!isInHistory(release)) {
     throw usageError(`--compare ${name}: this clone lacks it; run \`git fetch --unshallow\``);
   }
-  const build = buildOf(release, 'history');
+  const build = buildOf(release, 'bundled');
   return { version: release.version, cli: cliOf(build), client: clientEntryOf(build) };
 }
 

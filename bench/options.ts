@@ -9,6 +9,8 @@ export interface BenchOptions {
   /** Names of families. */
   readonly rows: readonly string[];
   readonly runs: number;
+  /** The turns into which a run beside an earlier build is split. The next two times are of one. */
+  readonly turns: number;
   readonly warmUpMs: number;
   readonly measureMs: number;
   readonly stores: readonly DurableStore[];
@@ -27,10 +29,7 @@ export interface BenchOptions {
   readonly etcdPath: string | undefined;
   /** The version of Node.js to measure on; undefined for that of this process. */
   readonly node: string | undefined;
-  /**
-   * Whether to measure the bundled package. Earlier builds are not bundled, and profiles should
-   * name the files of the source, so those runs measure the modules.
-   */
+  /** Whether to measure the bundled package. Profiles use the modules, to name source files. */
   readonly isPacked: boolean;
   /** Measures only what the table of comparisons with etcd shows. */
   readonly summary: boolean;
@@ -85,18 +84,22 @@ const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */
 const WARM_UP_SHARE = 2 / 3;
 const MIN_WARM_UP_MS = 300;
+/** The speed of a shared machine changes within seconds, so two builds alternate more often. */
+const MAX_TURN_MS = 500;
 
 /** @throws ExitError that names the option, the value and the rule */
 export function parseOptions(raw: RawOptions, families: readonly string[]): BenchOptions {
   const quick = raw.quick === true;
   const summary = raw.summary === true;
   const usual = quick ? QUICK : summary ? SUMMARY : USUAL;
-  const measureMs = time(raw.time ?? usual.time);
+  const runMs = time(raw.time ?? usual.time);
   const peers = raw.compare?.split(',').map((name) => name.trim()) ?? [];
   const [earlier, ...more] = peers.filter((name) => name !== 'etcd' && name !== 'bullmq');
   if (more.length > 0) {
     throw usageError(`--compare ${raw.compare}: one run takes one release or commit`);
   }
+  const turns = earlier === undefined ? 1 : Math.ceil(runMs / MAX_TURN_MS);
+  const measureMs = Math.round(runMs / turns);
   const fewerRows = summary ? SUMMARY_ROWS : earlier === undefined ? undefined : EARLIER_ROWS;
   const rows = listOf('--rows', raw.rows ?? fewerRows, families);
   if (earlier !== undefined && raw.rows !== undefined) checkComparable(rows, earlier);
@@ -109,6 +112,7 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
   return {
     rows,
     runs: runs(raw.runs ?? usual.runs),
+    turns,
     warmUpMs: Math.max(MIN_WARM_UP_MS, Math.round(measureMs * WARM_UP_SHARE)),
     measureMs,
     stores: listOf('--store', raw.store ?? (isFileOnly ? 'file' : undefined), STORES),
@@ -118,7 +122,7 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
     earlier,
     etcdPath: raw.etcd,
     node,
-    isPacked: earlier === undefined && raw.profile === undefined,
+    isPacked: raw.profile === undefined,
     summary,
     quick,
     profileDirectory: raw.profile,

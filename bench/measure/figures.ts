@@ -34,11 +34,20 @@ export function isRate(figure: string): boolean {
 
 /** The median of each figure, over the runs that have it. */
 export function medians(runs: readonly Figures[]): Figures {
+  return combined(runs, median);
+}
+
+/** The mean of each figure, over the runs that have it. */
+export function means(runs: readonly Figures[]): Figures {
+  return combined(runs, (values) => values.reduce((sum, value) => sum + value) / values.length);
+}
+
+function combined(runs: readonly Figures[], combine: (values: number[]) => number): Figures {
   const names = new Set(runs.flatMap((run) => Object.keys(run)));
   const result: Record<string, number> = {};
   for (const name of names) {
     const values = runs.map((run) => run[name]).filter((value) => value !== undefined);
-    result[name] = median(values);
+    result[name] = combine(values);
   }
   return result;
 }

@@ -1,6 +1,6 @@
 /** A family of rows: one table with one kind of figures. */
 import type { EarlierBuild } from '../earlier-build.ts';
-import type { Figures, Row } from '../measure/figures.ts';
+import { means, type Figures, type Row } from '../measure/figures.ts';
 import { inRounds, type Contestant, type Point } from '../measure/rounds.ts';
 import type { BenchOptions, DurableStore } from '../options.ts';
 import type { EtcdProgram } from '../peers/etcd.ts';
@@ -81,19 +81,21 @@ const REHEARSAL_MS = 15_000;
 const SHORT_REHEARSAL_MS = 3_000;
 
 /**
- * Repeats a load for 15 seconds. A Holdfast node gets faster all that time: hot code is compiled,
- * and new memory costs more than memory that is reused.
+ * Repeats loads in turns, for about 15 seconds each. A Holdfast node gets faster all that time: hot
+ * code is compiled, and new memory costs more than memory that is reused. A cluster that idled
+ * during the whole rehearsal of another was a third slower afterwards.
  */
-export async function rehearse(bench: Bench, load: () => Promise<unknown>): Promise<void> {
-  const isShort = bench.options.quick || bench.earlier !== undefined;
-  const until = performance.now() + (isShort ? SHORT_REHEARSAL_MS : REHEARSAL_MS);
-  do await load();
+export async function rehearse(bench: Bench, ...loads: (() => Promise<unknown>)[]): Promise<void> {
+  const eachMs = bench.options.quick ? SHORT_REHEARSAL_MS : REHEARSAL_MS;
+  const until = performance.now() + loads.length * eachMs;
+  do for (const load of loads) await load();
   while (performance.now() < until);
 }
 
 /**
  * Measures contestants in rounds. Beside an earlier build, each run starts new processes, in
- * alternating order: two starts of one build can differ by a fifth, for as long as they run.
+ * alternating order: two starts of one build can differ by a fifth, for as long as they run. Such
+ * a run is the mean of several short turns.
  */
 export async function contest<P extends Point>(
   bench: Bench,
@@ -104,14 +106,15 @@ export async function contest<P extends Point>(
 ): Promise<void> {
   if (bench.earlier === undefined)
     return startAndMeasure(bench, family, points, entrants, runs, rehearsal);
+  const { turns } = bench.options;
   const rows = new Map<string, Row>();
   const onRow = (row: Row): void => {
     const key = JSON.stringify([row.point, row.contestant]);
-    rows.set(key, { ...row, runs: [...(rows.get(key)?.runs ?? []), ...row.runs] });
+    rows.set(key, { ...row, runs: [...(rows.get(key)?.runs ?? []), means(row.runs)] });
   };
   for (let run = 0; run < runs; run++) {
     const ordered = run % 2 === 0 ? entrants : entrants.toReversed();
-    await startAndMeasure({ ...bench, onRow }, family, points, ordered, 1, rehearsal);
+    await startAndMeasure({ ...bench, onRow }, family, points, ordered, turns, rehearsal);
   }
   for (const row of rows.values()) if (row.runs.length === runs) bench.onRow(row);
 }
@@ -129,14 +132,16 @@ async function startAndMeasure<P extends Point>(
   try {
     for (const entrant of entrants) {
       try {
-        const contestant = await entrant();
-        contestants.push(contestant);
-        if (rehearsal !== undefined) await rehearse(bench, () => contestant.measure(rehearsal, 0));
+        contestants.push(await entrant());
       } catch (error) {
         bench.onFailure(`${family}, at its start`, error);
       }
     }
     const { onRow, onFailure } = bench;
+    if (rehearsal !== undefined) {
+      const loads = contestants.map((contestant) => () => contestant.measure(rehearsal, 0));
+      await rehearse(bench, ...loads).catch((error) => onFailure(`${family}, at its start`, error));
+    }
     await inRounds({ family, points, contestants, runs, onRow, onFailure });
   } finally {
     await Promise.all(contestants.map((contestant) => contestant.stop()));

@@ -112,7 +112,7 @@ test('beside an earlier build each run has new processes, in alternating order',
     const perSecond = started.push(name);
     return { name, measure: async () => ({ perSecond }), stop: async () => undefined };
   };
-  const bench = { options: { runs: 3 }, earlier: {}, onRow: (one: Row) => rows.push(one) };
+  const bench = { options: { runs: 3, turns: 1 }, earlier: {}, onRow: (one: Row) => rows.push(one) };
   await contest(bench as unknown as Bench, 'f', [{ label: 'x' }], [entrant('a'), entrant('b')]);
   assert.equal(started.join(''), 'abbaab');
   assert.deepEqual(
@@ -121,5 +121,23 @@ test('beside an earlier build each run has new processes, in alternating order',
       ['a', 1, 4, 5],
       ['b', 2, 3, 6],
     ],
+  );
+});
+
+test('beside an earlier build a run is the mean of its turns, which alternate', async () => {
+  const turns: string[] = [];
+  const rows: Row[] = [];
+  const entrant = (name: string) => async () => ({
+    name,
+    measure: async () => ({ perSecond: turns.push(name) ** 2 }),
+    stop: async () => undefined,
+  });
+  const options = { runs: 1, turns: 4 };
+  const bench = { options, earlier: {}, onRow: (one: Row) => rows.push(one) };
+  await contest(bench as unknown as Bench, 'f', [{ label: 'x' }], [entrant('a'), entrant('b')]);
+  assert.equal(turns.join(''), 'abababab');
+  assert.deepEqual(
+    rows.map(({ runs }) => runs),
+    [[{ perSecond: 21 }], [{ perSecond: 30 }]],
   );
 });

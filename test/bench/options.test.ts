@@ -59,7 +59,16 @@ test('published figures come from the package on Node.js 24', () => {
   const runs = [{ summary: true }, { summary: true, node: '20' }, { compare: 'release' }];
   const all = runs.map((raw) => parseOptions({ rows: 'put', ...raw }, FAMILIES));
   const measured = all.map(({ node, isPacked }) => `${node} ${isPacked}`);
-  assert.deepEqual(measured, ['24 true', '20 true', 'undefined false']);
+  assert.deepEqual(measured, ['24 true', '20 true', 'undefined true']);
+});
+
+test('beside an earlier build, the measured time is split into turns', () => {
+  const split = (raw: object) => {
+    const { turns, measureMs } = parseOptions({ rows: 'put', time: '3s', ...raw }, FAMILIES);
+    return [turns, measureMs];
+  };
+  assert.deepEqual(split({ compare: 'release' }), [6, 500]);
+  assert.deepEqual(split({ compare: 'etcd' }), [1, 3000]);
 });
 
 test('--compare takes a release beside etcd, and names what it takes', () => {

@@ -4,12 +4,13 @@
  * where a release needs other versions of them, its folder has packages of its own.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { packedFile, type Release } from './releases.ts';
 
-export type Origin = 'history' | 'packed';
+/** `bundled` is from the history too, but built as for packing, which takes much longer. */
+export type Origin = 'history' | 'bundled' | 'packed';
 
 /** One build of the package, to be run and imported like an installed one. */
 export interface Build {
@@ -59,8 +60,7 @@ export function buildOf(release: Release, origin: Origin): Build {
   mkdirSync(BUILDS, { recursive: true });
   const scratch = mkdtempSync(join(BUILDS, 'new-'));
   try {
-    if (origin === 'history') compile(release, scratch);
-    else unpack(release, scratch);
+    ({ history: compile, bundled: bundle, packed: unpack })[origin](release, scratch);
     put(scratch, directory);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
@@ -77,13 +77,28 @@ function put(scratch: string, directory: string): void {
   }
 }
 
-function compile({ commit }: Release, directory: string): void {
+/** Extracts these paths of a release, or all. Returns whether it got packages of its own. */
+function checkOut({ commit }: Release, directory: string, paths: readonly string[] = []): boolean {
   const archive = join(directory, 'release.tar');
-  run('git', ['archive', '--output', archive, commit, 'tsconfig.base.json', ...SOURCES], '.');
+  run('git', ['archive', '--output', archive, commit, ...paths], '.');
   run('tar', ['-xf', archive], directory);
   rmSync(archive);
   const hasOwn = !isServedByOurs(directory, [...DRIVERS, ...BUILDING]);
   if (hasOwn) run('npm', ['ci', '--no-audit', '--no-fund'], directory);
+  return hasOwn;
+}
+
+function bundle(release: Release, directory: string): void {
+  // The bundler reads the licences of the packages from there.
+  const packages = join(directory, 'node_modules');
+  if (!checkOut(release, directory)) symlinkSync(resolve('node_modules'), packages);
+  run('npm', ['run', 'prepack'], directory);
+  // Beside its sources, the command `holdfast` runs the modules instead of the bundle.
+  rmSync(join(directory, 'src'), { recursive: true });
+}
+
+function compile(release: Release, directory: string): void {
+  const hasOwn = checkOut(release, directory, ['tsconfig.base.json', ...SOURCES]);
   const compiler = hasOwn ? join(directory, 'node_modules/typescript/bin/tsc') : COMPILER;
   run(process.execPath, [compiler, '-b', 'src/cli'], directory);
   for (const step of STEPS) {
