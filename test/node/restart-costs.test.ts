@@ -6,11 +6,11 @@ import { Cluster, type Instance } from './support/cluster.ts';
 
 const MIB = 1024 * 1024;
 
-/** Nodes that report a state of 100 MiB, though their snapshots are tiny. */
-async function clusterOf(names: readonly string[], settings: Partial<NodeSettings> = {}) {
+/** Nodes that report a state of `mib` MiB, though their snapshots are tiny. */
+async function clusterOf(names: readonly string[], settings: Partial<NodeSettings> = {}, mib = 100) {
   const cluster = new Cluster(names, { settings });
   const leader = await cluster.startAll();
-  const state = { bytes: 100 * MIB };
+  const state = { bytes: mib * MIB };
   for (const { machine } of cluster.running()) {
     Object.defineProperty(machine, 'snapshotBytes', { get: () => state.bytes });
   }
@@ -47,25 +47,24 @@ function stallSnapshots(cluster: Cluster, { id }: Instance): void {
 }
 
 test('[NODE-87] a large state is saved once its log takes long to replay', async () => {
-  const { state, write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 });
-  state.bytes = 9 * MIB;
-  await write(20);
-  assert.ok(!hasSaved('a'), 'a replay of 0.4 s');
-  await write(32);
-  assert.ok(hasSaved('a'), 'a replay of more than 1 s');
+  const { write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 }, 9);
+  await write(100);
+  assert.ok(!hasSaved('a'), 'a replay of 2 s');
+  await write(160);
+  assert.ok(hasSaved('a'), 'a replay of more than 5 s');
 });
 
 test('[NODE-87] a state is saved for a restart only after twelve times its cost', async () => {
-  const { write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 });
-  await write(60);
-  assert.ok(!hasSaved('a'), 'a replay of 1.2 s, and a snapshot of 150 ms');
-  await write(32);
-  assert.ok(hasSaved('a'), 'a replay of more than 1.8 s');
+  const { write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 }, 500);
+  await write(300);
+  assert.ok(!hasSaved('a'), 'a replay of 6 s, and a snapshot of 750 ms');
+  await write(160);
+  assert.ok(hasSaved('a'), 'a replay of more than 9 s');
 });
 
 test('[NODE-87] [NODE-88] no snapshot is taken that is as slow to restore as the log', async () => {
   const { leader, write, hasSaved } = await clusterOf(['a'], { snapshotEveryEntries: 10 });
-  await write(100, 7 * MIB);
+  await write(500, 7 * MIB);
   assert.equal(leader.node.saveForRestart(), undefined);
   assert.ok(!hasSaved('a'));
 });
