@@ -81,7 +81,8 @@ const callable = z.custom<() => unknown>(
 );
 const shape = z.looseObject(
   { apply: callable, query: callable, snapshot: callable, restore: callable },
-  'a state machine must have the methods apply, query, snapshot and restore',
+  'a state machine must have the methods apply, query, snapshot and restore: pass an object ' +
+    'with them, such as an instance of your class',
 );
 
 /** @throws HoldfastError `invalid-argument` that names the missing methods */

@@ -82,7 +82,7 @@ export function checkNoCutOffRecovery(directory: string): void {
     : cutOffInPlace(directory);
   if (old === undefined) return;
   const found = `${directory} is incomplete, since holdfast recover was interrupted`;
-  const remedy = `run it again; the old data is in ${old}`;
+  const remedy = `run the same recover command again; the old data is in ${old}`;
   throw new HoldfastError('data-directory', `${found}: ${remedy}`);
 }
 

@@ -16,7 +16,8 @@ import { isFull } from './errors.ts';
 /** The error for a path that a store cannot use. */
 export function dataDirectoryError(path: string, error: unknown): HoldfastError {
   if (isFull(error)) {
-    return new HoldfastError('disk-full', `no space left to write ${path}`, { cause: error });
+    const text = `no space left to write ${path} (${messageOf(error)}): free space, then try again`;
+    return new HoldfastError('disk-full', text, { cause: error });
   }
   return new HoldfastError(
     'data-directory',

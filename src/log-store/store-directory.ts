@@ -80,7 +80,7 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
       );
     default:
       checkLayoutVersion(path, text, layout);
-      return reject(path, `is marked "${text.trim()}"`, 'open it with the program that wrote it');
+      return reject(path, `is marked "${text.trim()}"`, 'use the store class that wrote it');
   }
 }
 

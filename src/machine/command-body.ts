@@ -25,7 +25,7 @@ export function requestOf<S extends object, I, C, R, Q, A, E, V>(
 
 function checkMinVersion(needs: number, version: number): number {
   if (Number.isSafeInteger(needs) && needs >= 1 && needs <= version) return needs;
-  const rule = `it is a whole number from 1 to the definition's version, which is ${version}`;
-  const text = `the state machine's function needs returned ${String(needs)}: ${rule}`;
+  const rule = `it must be a whole number from 1 to the definition's version, which is ${version}`;
+  const text = `the state machine's function \`needs\` returned ${String(needs)}: ${rule}`;
   throw new HoldfastError('invalid-argument', text);
 }

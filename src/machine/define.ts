@@ -116,7 +116,7 @@ export function defineStateMachine<
     create: () => new DefinedMachine(options),
     use: (node) => {
       if (typeof node?.propose === 'function') return new NodeCalls(options, node);
-      const remedy = 'if it is one of `machines`, call `node.machine(definition)`';
+      const remedy = 'for one in `machines` of Holdfast.start, call `node.machine(definition)`';
       const text = `\`use\` needs a node with this definition as \`stateMachine\`: ${remedy}`;
       throw new HoldfastError('invalid-argument', text);
     },

@@ -103,7 +103,7 @@ function encode<S extends object, I, C, R, Q, A, E, V>(
   if (isPromise(request)) {
     // The promise is abandoned, so avoid an unhandled rejection.
     request.catch(() => undefined);
-    const text = 'its command schema is asynchronous, so a node cannot validate the command';
+    const text = "the state machine's schema is asynchronous, so nodes cannot validate the command";
     const remedy = 'propose it from a program that imports the state machine';
     throw new HoldfastError('invalid-argument', `${text}: ${remedy}`);
   }

@@ -96,7 +96,8 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     if (options.attempts !== undefined) throw needsRegistry('attempts');
     const host = this.#host;
     if (host.leaderships === undefined) {
-      throw new HoldfastError('invalid-argument', 'effects need a node from Holdfast.start');
+      const text = 'effects need a node from Holdfast.start: pass that node itself to `use`';
+      throw new HoldfastError('invalid-argument', text);
     }
     const hosted = this.#hosted();
     const { terms } = (host as Partial<LeadingNode>).leading ?? {};

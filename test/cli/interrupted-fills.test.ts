@@ -163,7 +163,10 @@ type Outcome = 'all data' | 'refused' | 'no store';
 /** Starts a node as `serve` does. */
 async function outcomeOf(data: string): Promise<Outcome> {
   const started = await start(data).catch((error: Error) => {
-    assert.match(error.message, /was interrupted: (do|run) it again/);
+    assert.match(
+      error.message,
+      /was interrupted: (repeat that (copy|restore)|run the same recover)/,
+    );
   });
   if (started === undefined) return 'refused';
   await using node = started;

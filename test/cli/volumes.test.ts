@@ -117,6 +117,9 @@ test('[REPLICA-118] no program opens a store that an interrupted recovery has mo
   await store.close();
   fs.mkdirSync(join(volume, 'holdfast.moved-out'));
   for (const one of [path, volume]) {
-    assert.throws(() => new FileLogStore({ path: one }), /recover was interrupted: run it again/);
+    assert.throws(
+      () => new FileLogStore({ path: one }),
+      /recover was interrupted: run the same recover command again/,
+    );
   }
 });

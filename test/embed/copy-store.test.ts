@@ -45,7 +45,10 @@ test('[LOG-509] a store that does not exist is not copied, and none is left behi
   );
 });
 
-const INCOMPLETE = { code: 'corrupt-data', message: /is incomplete, .* interrupted: do it again/ };
+const INCOMPLETE = {
+  code: 'corrupt-data',
+  message: /is incomplete, .* interrupted: repeat that copy/,
+};
 const log = (): void => {};
 const VOTE = { term: term(3), votedFor: undefined };
 
@@ -169,7 +172,7 @@ test('[LOG-41] a repeated copy says which store is the later one, if that is cer
   const laterTerm = { metadata: { ...VOTE, term: term(4) } };
   const replaced = { ...laterTerm, truncateFrom: index(8), entries: entries(8, 8, { term: 4 }) };
   const keepTarget = /the node last ran on the target \(memory\): keep that, not the source/;
-  const uncertain = /on which of them the node has run last/;
+  const uncertain = /find out whether the node last ran on the source .* or the target/;
   for (const [inSource, inTarget, message] of [
     [{}, entry, keepTarget],
     [{}, replaced, keepTarget],

@@ -61,7 +61,7 @@ for (const [attempts, when] of [
       assert.deepEqual(calls(), expected);
       if (attempts > 1) return;
       await until('the dead letter', async () => {
-        for await (const { error } of machine.deadLetters()) return /the node ended/.test(error);
+        for await (const { error } of machine.deadLetters()) return /leader was lost/.test(error);
         return false;
       });
     } finally {

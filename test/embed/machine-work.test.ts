@@ -149,7 +149,9 @@ test('[SM-206] failed effects that fill the memory are logged and can be discard
     { code: 'state-full' },
   );
   void machine.effects(() => Promise.reject(new Error('no route')), { ...QUIET, attempts: 1 });
-  await until('the warning', () => lines.some((line) => /stay pending.*state is full/.test(line)));
+  await until('the warning', () =>
+    lines.some((line) => /stay pending.*state is at its memory limit/.test(line)),
+  );
   const ids = (await all(machine.deadLetters())).map(({ id }) => id);
   assert.ok((await machine.discard(ids)) >= 100);
 });

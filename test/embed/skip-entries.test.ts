@@ -140,7 +140,10 @@ test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LO
 
   const rejected = await failure(cluster.restart([immune], { skipEntries }));
   assert.equal(rejected.code, 'configuration-mismatch');
-  assert.match(rejected.message, /the snapshot of . is past .* without this value in skipEntries/);
+  assert.match(
+    rejected.message,
+    /the snapshot of node . is past .* without this value in skipEntries/,
+  );
   await cluster.restart([immune]);
   await cluster.skip([late], skipEntries);
   for (const id of IDS) assert.deepEqual(await callsOn(id).query(undefined, PATIENT), ['first']);
@@ -231,7 +234,7 @@ test('[SKIP-8] [SKIP-10] a raw state machine never sees a skipped entry', LONG, 
   const leader = cluster.node(await cluster.node('a').waitForLeader());
   const texts = Array.from({ length: 200 }, (_, i) => (i === 150 ? 'poison' : `${i}`));
   for (const text of texts) leader.propose(Buffer.from(text)).catch(() => undefined);
-  assert.match(await cluster.failure(), /start with the log level debug to find the entry/);
+  assert.match(await cluster.failure(), /start with the log level debug, which logs the value/);
   await cluster.restart(IDS, { logLevel: 'debug' });
   const skipEntries = await cluster.tokens();
 

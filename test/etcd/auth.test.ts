@@ -149,7 +149,7 @@ test('[ETCD-32] access closes once there is a user root with the role root', asy
 
 test('[ETCD-31] no user gets an empty password, as from a client-hashed one', async () => {
   const { node, etcd } = both();
-  const empty = { code: 3, message: /must not be empty/ };
+  const empty = { code: 3, message: /the field password is empty/ };
   await assert.rejects(etcd.call('UserAdd', { name: 'anybody', hashedPassword: 'h' }), empty);
   await etcd.call('UserAdd', { name: 'anybody' });
   assert.deepEqual(waysOf((await node.registry.access.users()).at(-1)), ['CN=anybody']);

@@ -92,7 +92,10 @@ test('[ETCD-100] a node in quarantine, or a removed one, sends its clients away'
   await assert.rejects(first.ended, { code: 14 });
   await until('the connection ends', () => first.etcd.isClosed);
   const status = await fetch(`http://${address}/v3/maintenance/status`, { method: 'POST' });
-  assert.match(await status.text(), /"errors":\[.*"etcdserver: the member is in quarantine"/);
+  assert.match(
+    await status.text(),
+    /"errors":\[.*"etcdserver: the member is in quarantine: it rejects/,
+  );
   // A liveness probe that failed would have the node restarted, which ends the quarantine.
   assert.equal((await fetch(`http://${address}/health?serializable=true`)).status, 200);
   assert.equal((await fetch(`http://${address}/health`)).status, 503);

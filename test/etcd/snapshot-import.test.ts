@@ -202,11 +202,11 @@ test('[BACKUP-702] a damaged or cut snapshot is rejected with name and cause', a
   const changed = (at: number, value: number): Buffer => Buffer.from(plain).fill(value, at, at + 1);
   // Pages 2 and 3 are the leaves of the keys, and page 4 is their branch.
   const [leaf, branch] = [2 * PAGE_BYTES, 4 * PAGE_BYTES];
-  const cases: readonly (readonly [Buffer, string])[] = [
+  const cases: readonly (readonly [contents: Buffer, cause: string, kind?: string])[] = [
     [plain.subarray(0, 40), 'it is truncated'],
     [plain.subarray(0, branch), 'it is truncated: it has 16384 bytes instead of 24608'],
     [sealed(plain).subarray(0, -1), 'it is truncated'],
-    [plain, 'the SHA-256 at its end is missing'],
+    [plain, 'the SHA-256 at its end is missing', 'snapshot'],
     [sealed(plain).fill(9, leaf + 99, leaf + 100), 'the SHA-256 at its end does not match'],
     [sealed(changed(32, 3)), 'page 0: its checksum'],
     [sealed(changed(leaf, 7)), 'page 2: its header is wrong'],
@@ -215,16 +215,16 @@ test('[BACKUP-702] a damaged or cut snapshot is rejected with name and cause', a
     [sealed(changed(leaf + 31, 1)), 'page 2: an entry goes beyond'],
     [sealed(changed(branch + 24, 4)), 'page 4: the pages do not form a tree'],
     [sealed(changed(branch + 24, 200)), 'page 200: the database has only 6 pages'],
-    [sealed(database({ other: [] })), "it is a bbolt database without etcd's buckets"],
+    [sealed(database({ other: [] })), "it is a bbolt database without etcd's buckets", 'snapshot'],
     [sealed(database({ ...SMALL, key: SMALL.key.toReversed() })), 'its revisions are out of order'],
     [sealed(database({ ...SMALL, key: [put(2 ** 53, 'k', '')] })), 'is not a revision below 2^53'],
     [sealed(database({ ...SMALL, key: [put(2, 'k', '', { version: 0 })] })), 'lacks its version'],
   ];
-  for (const [contents, cause] of cases) {
+  for (const [contents, cause, kind = 'damaged snapshot'] of cases) {
     const file = written(t, contents);
     await assert.rejects(restore(file), (error: Error & { code: string }) => {
       assert.equal(error.code, 'corrupt-data');
-      assert.ok(error.message.startsWith(`'${file}': damaged snapshot of etcd: `), error.message);
+      assert.ok(error.message.startsWith(`'${file}': ${kind} of etcd: `), error.message);
       assert.ok(error.message.includes(cause), error.message);
       return true;
     });

@@ -210,7 +210,7 @@ const BUGS: Readonly<Record<string, Bug>> = {
   'no lock': {
     edits: [['locking_mode = EXCLUSIVE', 'locking_mode = NORMAL']],
     foundBy: /open once/,
-    says: /^`open` while another process has it: not rejected with data-in-use$/,
+    says: /^`open` while another process has it: expected .* data-in-use, but the call succeeded$/,
   },
 };
 
@@ -301,7 +301,7 @@ test('[LOG-34] a pass says that the driver inside a wrapper was not checked', as
     durable: false,
   });
   for (const run of cases) await run({ diagnostic: (text: string) => said.push(text) });
-  assert.match(said.join(), /^not tested: the calls of a driver/);
+  assert.match(said.join(), /^not tested: the calls of a `BlockMedium` driver/);
 });
 
 test('[LOG-37] a limit for freeing space that is no number of bytes is rejected', () => {

@@ -206,7 +206,7 @@ test('[SM-9] a property that has become another kind is rejected', async () => {
     .use(log)
     .propose(5);
   const other = withState(() => ({ other: new StateMap() })).create();
-  const message = /state\.other is a value in the snapshot, .* give the new property another name/;
+  const message = /state\.other is a value in the snapshot, .* the new type under another name/;
   await assert.rejects(copy(machine, other), { code: 'configuration-mismatch', message });
 });
 
@@ -222,8 +222,8 @@ test('[SM-15] a definition that cannot work is rejected at once', () => {
     [{ ...good, state: async () => ({}) }, /state: it returned a promise: it must not be async/],
     [{ ...good, state: () => Promise.reject(new Error('unheard')) }, /must not be async/],
     [{ ...good, state: () => ({ at: new Date() }) }, /state\.at: it is no plain object but Date/],
-    [{ ...good, state: () => shared }, /each call must return an object of its own/],
-    [{ ...good, state: () => ({ ...shared }) }, /a StateMap as map of its own/],
+    [{ ...good, state: () => shared }, /two calls returned the same object/],
+    [{ ...good, state: () => ({ ...shared }) }, /the same map in the property 'map'/],
   ];
   for (const [options, message] of rejected) {
     assert.throws(() => defineStateMachine(options as typeof good).create(), message);

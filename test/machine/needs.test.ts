@@ -56,6 +56,6 @@ test('[SM-115] `needs` returns a version that the definition knows', async () =>
   const host = { propose: assert.fail, query: assert.fail };
   await assert.rejects(wrong.use(host).propose({}), {
     code: 'invalid-argument',
-    message: /needs returned 2: it is a whole number from 1 to the definition's version, .* is 1/,
+    message: /`needs` returned 2: it must be a whole number from 1 to the definition's .* is 1/,
   });
 });

@@ -324,7 +324,7 @@ test('[SM-40] a snapshot of another machine is rejected, and not called damaged'
   for (const parts of [['7'], ['HLFR\u0000'], ['["hold', 'all"]\n']]) {
     await assert.rejects(create().restore(chunks(...parts)), {
       code: 'configuration-mismatch',
-      message: /^this data belongs to another state machine, or to the registry\. Start the node /,
+      message: /^this data belongs to another state machine, or to a node .*`\. Start the node /,
     });
   }
 });

@@ -164,7 +164,7 @@ test('[BACKUP-8] a store whose seeding was interrupted has to be seeded again', 
   await cluster.world.until('c is refused', () => cluster.at('c').startError !== undefined);
   const { startError } = cluster.at('c');
   assert.ok(startError instanceof HoldfastError && startError.code === 'corrupt-data');
-  assert.match(startError.message, /was interrupted: do it again/);
+  assert.match(startError.message, /was interrupted: repeat that restore/);
   await cluster.crash('c');
   await plant(cluster, ['c']);
   cluster.start('c');

@@ -113,10 +113,13 @@ test('[PAGE-2] each session in a queue says why it waits', () => {
   assert.equal(waitText(lock, 0), 'next, once session 81 ends or releases it');
   assert.equal(waitText(lock, 3), 'behind 3 others');
   const shared: LockView = { ...lock, mode: 'shared', holders: [holder, holder] };
-  assert.equal(waitText(shared, 0), 'next; waiting for exclusive access, held by 2 sessions');
+  assert.equal(
+    waitText(shared, 0),
+    'next in line; needs exclusive access to a lock shared by 2 sessions',
+  );
   assert.equal(holderText(shared, MINUTE * 3), 'Shared by 2 sessions, the longest for 3 min');
   const permits: LockView = { ...lock, mode: 'semaphore', limit: 4, permits: 3, waiting };
-  assert.equal(waitText(permits, 0), 'next; needs 2 permits, 1 free');
+  assert.equal(waitText(permits, 0), 'next in line; needs 2 permits, 1 free');
   assert.match(holderText(permits, 0), /^3 of 4 permits held by 1 session/);
 });
 
@@ -223,7 +226,10 @@ test('the headline says whether the cluster works, and what its next failure mea
   const two = [node('a', { unhealthy: 'slow disk' }), node('b', { unhealthy: 'slow disk' })];
   assert.equal(headlineOf(view('a', ...two, node('c'))).title, 'a, b need attention');
   const full = node('a', { stateBytes: 95, stateLimitBytes: 100 });
-  assert.equal(problemOf(full, [full]), 'uses 95 % of its memory limit for the state');
+  assert.equal(
+    problemOf(full, [full]),
+    'uses 95 % of its memory limit for the state: delete keys, or add memory',
+  );
   assert.equal(headlineOf(view('a', full)).title, 'a needs attention');
   const removed = headlineOf({ ...view(undefined, node('a')), node: 'a', removed: true });
   assert.deepEqual([removed.severity, removed.title], ['warn', 'a was removed from the cluster']);
@@ -235,7 +241,8 @@ test('the headline says whether the cluster works, and what its next failure mea
   const ends = node('a', { certificate: 'certificate ends in 3 days' });
   assert.equal(problemOf(ends, [ends]), 'certificate ends in 3 days');
   const near = headlineOf({ ...view('a', node('a')), nearLimits: ['one: 9 of 10', 'two: 3 of 3'] });
-  assert.deepEqual([near.severity, near.sentence], ['warn', 'one: 9 of 10, two: 3 of 3.']);
+  assert.equal(near.severity, 'warn');
+  assert.match(near.sentence, /^one: 9 of 10, two: 3 of 3\. Requests beyond a limit are rejected/);
 });
 
 test('figures are short', () => {

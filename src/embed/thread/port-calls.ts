@@ -172,6 +172,7 @@ export class BlockingCalls<Theirs extends Functions<Theirs>> {
 }
 
 export function threadEnded(): HoldfastError {
-  const text = "the node's worker thread has exited: `node.stopped` has the reason, if it failed";
+  const remedy = 'start a new node. If the thread failed, `node.stopped` has the error';
+  const text = `the node's worker thread has exited: ${remedy}`;
   return new HoldfastError('stopped', text, { outcome: 'unknown' });
 }

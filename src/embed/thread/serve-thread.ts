@@ -11,7 +11,8 @@ export function serveNode(options: HostOptions, start: StartNode): void {
   const port = parentPort;
   if (port === null || isServing) {
     const rule = 'call it once, in the file of the Worker that Holdfast.start gets as `thread`';
-    throw new HoldfastError('invalid-argument', `Holdfast.serveThread: ${rule}`);
+    const found = isServing ? 'this is a second call' : 'this is the main thread';
+    throw new HoldfastError('invalid-argument', `Holdfast.serveThread: ${rule}; ${found}`);
   }
   isServing = true;
   receiveHello(port, (hello) => new NodeHost(systemThreadClock, hello, options, start).announce());

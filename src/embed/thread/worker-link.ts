@@ -124,7 +124,8 @@ export class WorkerLink {
       // A Worker that is stuck in a native call does not exit, so nothing waits for that.
       this.#worker.unref();
       void this.#worker.terminate();
-      this.#end(new HoldfastError('timeout', `${text}: check what blocked it`));
+      const remedy = 'check what blocked it. The next start recovers as after a crash';
+      this.#end(new HoldfastError('timeout', `${text}: ${remedy}`));
     });
   }
 
@@ -149,7 +150,8 @@ export class WorkerLink {
     if (this.isClosed) throw threadEnded();
     if (this.#reads.call(CHANGE_MS, name, ...args) !== undefined) return;
     const text = `the worker thread did not respond within ${CHANGE_MS} ms: check what blocks it`;
-    throw new HoldfastError('timeout', text, { outcome: 'unknown' });
+    const effect = 'The change may still take effect when the thread continues';
+    throw new HoldfastError('timeout', `${text}. ${effect}`, { outcome: 'unknown' });
   }
 
   #programCalls(): ProgramCalls {

@@ -75,14 +75,14 @@ const ABSENT: Readonly<Partial<Record<Shown, string>>> = {
     'this node serves /livez, /readyz, /health, /version and /metrics only: its live page is ' +
     'turned off by --http-page (in a program by http.page)',
   etcd:
-    'this port serves etcd clients only, at /v3/..., /health and /version: for probes and the ' +
-    'live page, turn on HTTP by --http (in a program by http)',
+    'this port serves etcd clients only, at /v3/..., /health and /version: probes and the live ' +
+    'page are served where --http (the option `http`) says, unless that is off',
 };
 
 function absent(path: string): string {
   const nothing = `there is no ${path} here`;
   if (!/^\/v3(?:beta)?\//.test(path)) return nothing;
-  return `${nothing}: clients of etcd use the node's own port, if its option \`etcd\` is on`;
+  return `${nothing}: clients of etcd use the port of --listen, if the option \`etcd\` is on`;
 }
 
 /**

@@ -232,7 +232,7 @@ async function keepsManyEntries(rig: Rig): Promise<void> {
   for (let from = 1; from <= count;) {
     const part = await again.slice(index(from), index(count), 64 * 1024);
     for (const one of part) {
-      if (one.index !== from) assert.fail(`entry ${one.index} where ${from} should be`);
+      if (one.index !== from) assert.fail(`\`slice\` gave entry ${one.index} instead of ${from}`);
       from++;
     }
   }

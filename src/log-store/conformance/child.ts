@@ -101,6 +101,8 @@ export class Child {
     await this.#exited;
     const { exitCode, signalCode } = this.#process;
     const asExpected = expected === 'killed' ? signalCode === 'SIGKILL' : exitCode === 0;
-    if (!asExpected) throw new Error(`the store's process ended with ${exitCode}: ${this.#errors}`);
+    if (asExpected) return;
+    const how = signalCode ?? `exit code ${exitCode}`;
+    throw new Error(`the store's process ended unexpectedly, with ${how}: ${this.#errors}`);
   }
 }

@@ -30,17 +30,17 @@ async function operationsHeld(
   for (let held = begun; held >= acknowledged; held--) {
     try {
       await assertModel(store, script.states[held]!);
-      if (held > 0) assert.equal(recovered.storeId, 'child', 'the identity is written first');
+      if (held > 0) assert.equal(recovered.storeId, 'child', '`open` lost the stored `storeId`');
       await store.close();
       return held;
     } catch (error) {
       faults.push(error);
     }
   }
-  const dump = await store.dump();
   throw new Error(
-    `${acknowledged} operations acknowledged, ${begun} begun, but after the kill the store is ` +
-      `in none of these states: the log has ${dump.entries.length} entries to ${store.lastIndex()}`,
+    `${acknowledged} operations acknowledged, ${begun} begun, but after the kill the store has ` +
+      'lost an acknowledged one, or holds part of one. Compared with the state after all that ' +
+      `were begun: ${messageOf(faults[0])}`,
     { cause: faults[0] },
   );
 }

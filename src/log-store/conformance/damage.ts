@@ -48,7 +48,8 @@ function flipEverywhere(directory: string, needle: Uint8Array): void {
     }
     writeFileSync(file, bytes);
   }
-  assert.notEqual(found, 0, 'the record was not found in the files: give the `damage` option');
+  const remedy = 'if the store compresses or encrypts, give `testLogStore` the `damage` option';
+  assert.notEqual(found, 0, `the record to damage was not found in the files: ${remedy}`);
 }
 
 /**
@@ -152,7 +153,8 @@ async function keepsItsFraming(rig: Rig): Promise<void> {
     const content = await opening.then(() => contentOf(damaged)).catch(() => undefined);
     await damaged.close();
     const found = content && difference(content, { ...EMPTY_MODEL, entries: log });
-    assert.ok(!found, `open() reports no flipped bit in byte ${offset} of '${name}', and ${found}`);
+    const flip = `the test flipped a bit in byte ${offset} of '${name}'`;
+    assert.ok(!found, `${flip}: \`open\` must reject with corrupt-data, but ${found}`);
   }
 }
 

@@ -176,7 +176,7 @@ async function knowsItsEnd(rig: Rig): Promise<void> {
   assert.deepEqual([store.firstIndex(), store.lastIndex()], [5, 4], "the snapshot's index");
   assert.equal(await store.lastEntry(), undefined);
   await store.saveSnapshot(snapshotMeta(9), chunksOf());
-  assert.equal(store.lastIndex(), 9, 'an empty log goes on after a newer snapshot');
+  assert.equal(store.lastIndex(), 9, "`lastIndex` of an empty log must be the snapshot's index");
   await assertRejects('invalid-argument', store.storeEntries(entries(5, 5)));
   await store.storeEntries(entries(10, 10));
 }
@@ -195,7 +195,7 @@ async function slices(rig: Rig): Promise<void> {
   assert.deepEqual(await limited(4, 6, 1_000_000), [4, 5, 6]);
   assert.deepEqual(await limited(3, 9, 300), [3, 4, 5]);
   assert.deepEqual(await limited(3, 9, 299), [3, 4]);
-  assert.deepEqual(await limited(3, 9, 0), [3], 'never less than one');
+  assert.deepEqual(await limited(3, 9, 0), [3], '`slice` must return at least one entry');
   assert.deepEqual(await limited(9, 9, 0), [9]);
   await assertRejects('compacted', store.slice(index(2), index(4), 100));
   await assertRejects('invalid-argument', store.slice(index(8), index(10), 100));
@@ -234,7 +234,7 @@ async function keepsMetadata(rig: Rig): Promise<void> {
   assert.deepEqual(store.getMetadata(), VOTE);
   const next = { term: term(4), votedFor: undefined };
   await assertRejects('invalid-argument', store.write({ metadata: next, entries: entries(7, 7) }));
-  assert.deepEqual(store.getMetadata(), VOTE, 'rejected together with its entries');
+  assert.deepEqual(store.getMetadata(), VOTE, 'a rejected `write` must not store its metadata');
   await store.write({ metadata: next, entries: entries(1, 1) });
   await store.close();
   const again = await rig.open(directory);

@@ -93,7 +93,7 @@ async function deletesOldSnapshots(rig: Rig): Promise<void> {
   await store.saveSnapshot(snapshotMeta(13), chunksOf(bytesOf('.')));
   await rig.assertOnlyCurrentSnapshot(store);
   if (!rig.hasDriver(store)) {
-    rig.gaps.push('the calls of a driver: the store is no BackedLogStore on a BlockBackend');
+    rig.gaps.push('the calls of a `BlockMedium` driver, since this store has none, as it may');
   }
 }
 
@@ -126,15 +126,16 @@ async function takesCopy(rig: Rig): Promise<void> {
   await store.close();
   const again = await store.open({ newStoreId: 'another' });
   await store.close();
-  assert.deepEqual(again.metadata, metadata, '`open` did not store `newMetadata`');
-  if (markedBy(metadata) === undefined) rig.gaps.push('`newMetadata`, which `open` ignores');
+  assert.deepEqual(again.metadata, metadata, '`open` did not persist its option `newMetadata`');
+  if (markedBy(metadata) === undefined)
+    rig.gaps.push('the option `newMetadata`, which `open` ignores, as it may');
   const source = new MemoryLogStore();
   await source.open({ newStoreId: 'source' });
   const content = await fill(source, 1);
   await source.close();
   await copyLogStore(source, store);
   const copy = await store.open(options);
-  assert.deepEqual(copy.metadata, content.metadata, '`open` gave an old store `newMetadata`');
+  assert.deepEqual(copy.metadata, content.metadata, 'only a new store may take `newMetadata`');
 }
 
 export function defineReuse(define: Define): void {

@@ -207,15 +207,16 @@ export async function assertRejects(
 ): Promise<HoldfastError> {
   const codes = typeof code === 'string' ? [code] : code;
   const prefix = rule === undefined ? '' : `${rule}: `;
+  const expected = `expected a HoldfastError with the code ${codes.join(' or ')}`;
   try {
     await promise;
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     assert.ok(
       codes.includes(error.code),
-      `${prefix}${error.code} (${error.message}) is not ${codes.join()}`,
+      `${prefix}${expected}, but got ${error.code} (${error.message})`,
     );
     return error;
   }
-  throw new assert.AssertionError({ message: `${prefix}not rejected with ${codes.join()}` });
+  throw new assert.AssertionError({ message: `${prefix}${expected}, but the call succeeded` });
 }

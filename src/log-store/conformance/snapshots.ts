@@ -166,7 +166,7 @@ async function recoverWith(rig: Rig, at: number, termAt: number): Promise<Recove
   const log = [...entries(1, 5), ...entries(6, 9, { term: 2 })];
   await store.storeEntries(log);
   await store.saveSnapshot(snapshotMeta(at, termAt), chunksOf(bytesOf('received')));
-  assert.equal(store.lastIndex(), 9, 'saving a snapshot leaves the log as it is');
+  assert.equal(store.lastIndex(), 9, '`saveSnapshot` must not change `lastIndex` of this log');
   await store.close();
   const { store: again, recovered } = await rig.recover(directory);
   assert.deepEqual(recovered.snapshot, snapshotMeta(at, termAt));

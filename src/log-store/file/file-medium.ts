@@ -8,7 +8,7 @@ import { HoldfastError } from '../../base/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
 import { makeDirectory, syncNames, dataDirectoryError } from '../directory.ts';
-import { corruptDataError, readFailure, writeFailure } from '../errors.ts';
+import { corruptDataError, isFull, readFailure, writeFailure } from '../errors.ts';
 import { lockPath, type PathLock } from '../lock/path-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
 import { ScanPauses } from '../scan-pauses.ts';
@@ -138,7 +138,7 @@ export class FileMedium implements BlockMedium {
       // yet. If a power cut lost it, the next `open` would erase the store.
       await syncNames(this.#path);
     } catch (error) {
-      throw writeFailure(this.kind, error);
+      throw isFull(error) ? dataDirectoryError(this.#path, error) : writeFailure(this.kind, error);
     }
     if (this.#lock?.mayHaveFormerOwner === true) await this.#fenceFormerOwner();
     return isTorn
@@ -281,7 +281,7 @@ export class FileMedium implements BlockMedium {
   async commit(change: BlockChange): Promise<void> {
     // Reject writes after a failure, since the journal may end in the middle of a frame.
     if (this.#hasFailed) {
-      const text = `an earlier write to ${this.#path} failed: check the disk`;
+      const text = `an earlier write to ${this.#path} failed: check the disk, and reopen the store`;
       throw new HoldfastError('disk-failed', text);
     }
     try {

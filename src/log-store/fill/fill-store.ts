@@ -34,7 +34,8 @@ export async function fillStore(store: LogStore, filling: Filling): Promise<bool
   }
   if (outcome.type !== 'written') {
     const problem = `the ${store.kind} store kept its former id or data after destroy`;
-    throw new HoldfastError('data-directory', `${problem}; pass a store that does not exist yet`);
+    const remedy = 'correct its `destroy` method, or pass a store that does not exist yet';
+    throw new HoldfastError('data-directory', `${problem}; ${remedy}`);
   }
   const { storeId, digest } = outcome;
   // Open the store again, so that the comparison reads what a node will read.

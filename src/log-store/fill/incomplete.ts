@@ -21,10 +21,12 @@ const MARKS: Readonly<Record<FillOperation, string>> = {
 
 const REMEDIES: Readonly<Record<FillOperation, string>> = {
   copy:
-    'copying another store into it was interrupted: do it again with copyLogStore, and keep ' +
-    'the source until that has succeeded',
-  restore: 'restoring a backup into it was interrupted: do it again before you start the node',
-  bootstrap: "a replica's bootstrap was interrupted: start that replica again, or empty the store",
+    'copying another store into it was interrupted: repeat that copy with copyLogStore, and ' +
+    'keep its source until that has succeeded',
+  restore: 'restoring a backup into it was interrupted: repeat that restore, then start the node',
+  bootstrap:
+    'a program that uses `discover` was interrupted while it created a cluster in it. It holds ' +
+    'no acknowledged writes: start that program again, or empty the store for another use',
 };
 
 /** The cluster id in the snapshot with which releases up to 0.4.0 marked a restore in progress. */

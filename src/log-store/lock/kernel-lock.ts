@@ -99,7 +99,7 @@ function noLock(path: string, reason: string): undefined {
   const text =
     `the kernel does not lock ${path}: ${reason}. If this process is frozen for 2 s, a process ` +
     'in another container or on another machine can take its store over, and this one then ' +
-    'stops. To prevent that, use a file system with locks, and on Linux install `flock`';
+    'stops. To prevent that, use a file system with locks, and on Linux a working `flock`';
   process.emitWarning(text, { type: 'HoldfastWarning', code: 'HOLDFAST_NO_KERNEL_LOCK' });
 }
 

@@ -46,7 +46,7 @@ export async function lockPath(path: string, ownerFile: string): Promise<PathLoc
     const claimant = { pathId, hasLock: lock !== undefined };
     const isOnlySilent = await becomesSilent(ownerFile, claimant);
     if (isOnlySilent === undefined) throw inUse(path);
-    const file = new OwnerFile(ownerFile, claimant, () => inUse(path));
+    const file = new OwnerFile(ownerFile, claimant, () => takenOver(path));
     return {
       mayHaveFormerOwner: isOnlySilent,
       lost: () => file.lost(),
@@ -79,6 +79,11 @@ async function orInUse<T>(path: string, claim: Promise<T>): Promise<T> {
     const isTaken = error instanceof Error && 'code' in error && TAKEN.has(error.code);
     throw isTaken ? inUse(path, error) : dataDirectoryError(path, error);
   }
+}
+
+function takenOver(path: string): HoldfastError {
+  const remedy = 'this process no longer writes to it. Run only one node on each store';
+  return new HoldfastError('data-in-use', `another process has taken over ${path}: ${remedy}`);
 }
 
 function inUse(path: string, cause?: unknown): HoldfastError {

@@ -16,9 +16,9 @@ const DROPPED = 'the state machine was dropped, and its effects with it';
 /** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
   'state-full':
-    'The state is full: retry or discard dead letters (see `holdfast machine --help`), or give ' +
-    'the nodes more memory',
-  'invalid-command': 'Dead letters need cluster level 4: see `holdfast level`',
+    "The cluster's state is at its memory limit: retry or discard older dead letters (see " +
+    '`holdfast machine --help`), or give the nodes more memory',
+  'invalid-command': 'Dead letters need cluster level 4: upgrade all nodes, see `holdfast level`',
 };
 
 type ReportFailures = (failures: readonly EffectFailure[]) => Promise<unknown>;

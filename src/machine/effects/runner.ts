@@ -32,7 +32,7 @@ const HOLD_MS = 60_000;
 const HOLD_POLL_MS = 500;
 /** How long a call that has failed may still end the process, as by a promise that rejects. */
 const SUSPECT_MS = 30_000;
-const LOST = 'the node ended or was cut off during the call, so its outcome is unknown';
+const LOST = 'the leader was lost while the handler ran: check whether the effect took place';
 
 export interface RunnerParts<E> {
   readonly handler: EffectHandler<E>;
@@ -107,8 +107,8 @@ export class EffectRunner<E> {
     if (!this.#isHeld) return this.start();
     if (heldMs === HOLD_POLL_MS) {
       warn(
-        `an earlier leader was lost while its \`effects\` handler ran (effect ${ids[0]}). In ` +
-          'case the handler crashed it, this leader does not call the handler until all voters ' +
+        `an earlier leader was lost while its \`effects\` handler ran (effect ${ids[0]}). The ` +
+          'handler may have crashed that node, so this leader does not call it until all voters ' +
           `are back, for ${limitMs / 1000} s at most. Restart the nodes that are down`,
       );
     }

@@ -195,8 +195,8 @@ export class SnapshotReader {
     const expected = BEGINNING.subarray(this.#marked, this.#marked + chunk.length);
     if (expected.compare(chunk, 0, expected.length) !== 0) {
       const text =
-        'this data belongs to another state machine, or to the registry. Start the node with ' +
-        'the code that wrote it, or on a store of its own';
+        'this data belongs to another state machine, or to a node without the option ' +
+        '`stateMachine`. Start the node with the code that wrote it, or on a store of its own';
       throw new HoldfastError('configuration-mismatch', text);
     }
     this.#marked += expected.length;

@@ -269,7 +269,7 @@ export class State<S extends object> {
    */
   #contentsOf(given: Fields, effects: EffectTables): Contents {
     const first = firstState(this.#create);
-    if (first === given) throw notNew('an object');
+    if (first === given) throw notNew('object');
     const fields = unsealed(given);
     const values: Value[] = [];
     const maps: MapField[] = [];
@@ -281,7 +281,7 @@ export class State<S extends object> {
       const field = fields[name];
       const map = mapIn(field);
       if (map !== undefined) {
-        if (first[name] === field) throw notNew(`${KINDS[map.kind]} as ${name}`);
+        if (first[name] === field) throw notNew(`map in the property '${name}'`);
         map.table.bind(this.#journal, hashOfText(name));
         const atFirst = mapIn(first[name])?.table;
         firstBytes += atFirst?.bytes ?? 0;
@@ -366,13 +366,13 @@ function sizeOf(value: unknown): number {
  * a state and its restored successor, would share that object.
  */
 function notNew(what: string): HoldfastError {
-  const text = `state: each call must return ${what} of its own: create it inside \`state\``;
+  const text = `state: two calls returned the same ${what}: create it inside \`state\``;
   return new HoldfastError('invalid-argument', `defineStateMachine: ${text}`);
 }
 
 function mismatch(name: string, kind: string): HoldfastError {
   const text =
     `state.${name} is ${kind} in the snapshot, and something else in this code. ` +
-    "Restore its type in the state machine's `state`, and give the new property another name";
+    "Change it back in the state machine's `state`, and add the new type under another name";
   return new HoldfastError('configuration-mismatch', text);
 }

@@ -50,7 +50,7 @@ export function applyFailure(
   if (error instanceof NewerFormatError || error instanceof WrongProgramError) return error;
   const skip =
     tokens === undefined
-      ? 'start with the log level debug to find the entry to skip'
+      ? 'start with the log level debug, which logs the value for --skip-entry (skipEntries)'
       : `the last resort is --skip-entry ${tokens.join(',')} (the option skipEntries)`;
   const why = oneLine(messageOf(error), MAX_CAUSE_CHARS);
   const text =

@@ -65,7 +65,8 @@ export class EntrySkips implements EntryParts {
       if (token === this.#tokenOf(partInToken(token))) continue;
       this.#tokens.delete(token);
       const text = `skipEntries: ${token} does not match log index ${entry.index} of this cluster`;
-      this.#environment.log('warn', `${text}, so it skips nothing. Correct or remove it`);
+      const remedy = 'Copy the value from the error that stopped the node, or remove it';
+      this.#environment.log('warn', `${text}, so it skips nothing. ${remedy}`);
     }
   }
 

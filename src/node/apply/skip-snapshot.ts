@@ -68,9 +68,10 @@ export class SkipSnapshot {
     );
     if (unrecorded === undefined) return;
     const text =
-      `skipEntries: the snapshot of ${id} is past ${unrecorded}, and has no record that it was ` +
-      `skipped. Start ${id} without this value in skipEntries (--skip-entry). If the other ` +
-      'nodes skip that log entry, they replace its state by theirs';
+      `skipEntries: the snapshot of node ${id} is past ${unrecorded}, so it is too late to skip ` +
+      'that log entry here. Start this node without this value in skipEntries (--skip-entry). If ' +
+      'the other nodes skip the entry, this node gets their state automatically: see ' +
+      'docs/operators/runbooks/failing-entry.md';
     throw new HoldfastError('configuration-mismatch', text);
   }
 
@@ -80,8 +81,8 @@ export class SkipSnapshot {
     const { id, environment } = this.#options;
     if (this.#pending.length === 0) {
       this.#isReported = true;
-      const remedy = 'remove the option once every node that has it has logged this';
-      environment.log('warn', `${id} no longer needs skipEntries: ${remedy}`);
+      const remedy = 'remove the option once all nodes that use it have logged this line';
+      environment.log('warn', `node ${id} no longer needs skipEntries: ${remedy}`);
     } else if (now >= this.#saveAt && this.#isPastPending(this.#hooks.appliedIndex())) {
       this.#save();
     }

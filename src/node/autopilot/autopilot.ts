@@ -10,7 +10,7 @@ import type { Known } from '../members/cluster-level.ts';
 import type { Peers } from '../members/peers.ts';
 import type { AutopilotCalls, NodeOptions } from '../runtime/contract.ts';
 import { plan, type Candidate, type Plan } from './plan.ts';
-import { Roster, summaryOf } from './roster.ts';
+import { MAX_REPLICAS, Roster, summaryOf } from './roster.ts';
 
 const PLAN_EVERY_MS = 50;
 /**
@@ -21,6 +21,7 @@ const COLLECT_MS = 1_500;
 const STALL_MS = 1_000;
 /** A leadership transfer delays writes, so a failed one is retried only after this long. */
 const TRANSFER_AGAIN_MS = 5_000;
+const TOO_MANY = `the cluster has too many replicas: scale it down to at most ${MAX_REPLICAS}`;
 
 /**
  * A placeholder for spares that have not contacted this leader yet, so that the cluster does not
@@ -99,7 +100,7 @@ export class Autopilot implements AutopilotCalls {
     return {
       members: this.#members(leadership),
       removedAt: isRemoved ? commitIndex : 0,
-      waitsFor: isKnown ? waitsFor(leadership, offer) : 'the cluster has too many replicas',
+      waitsFor: isKnown ? waitsFor(leadership, offer) : TOO_MANY,
       lacks,
       lacksMemory: lacks !== lacksVersion,
       wantedVoters: this.#wantedVoters,
@@ -240,17 +241,18 @@ export class Autopilot implements AutopilotCalls {
     });
     if (short === undefined) return '';
     const [needs, has] = [used, budget].map((bytes) => (bytes[short] / MIB).toFixed(1));
-    const remedy = 'give it more memory (--max-old-space-size) or another maxStateBytes';
-    return `the state needs ${needs} MiB, but its limit is ${has} MiB: ${remedy}`;
+    const remedy = 'give it more memory (--max-old-space-size), or raise maxStateBytes if set';
+    return `the state needs ${needs} MiB, but this replica's limit is ${has} MiB: ${remedy}`;
   }
 }
 
 function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Offer): string {
   if (roster.isExcluded(id)) {
-    const remedy = 'open that port or set advertise, unless its log shows a disk error';
-    return `the leader cannot reach it at ${address}, or its store is failing: ${remedy}`;
+    const remedy = 'open that port or set advertise. If it logs disk errors, repair its disk';
+    return `the leader cannot replicate to this replica at ${address}: ${remedy}`;
   }
   const isPlanned = replicas.some((one) => one.id === id && one.state === 'up');
   if (pending === undefined || !isPlanned) return 'the leader has not assigned its role yet';
-  return pending.length === 0 ? '' : `the data is not replicated to ${pending.join(', ')} yet`;
+  if (pending.length === 0) return '';
+  return `the data is not replicated to ${pending.join(', ')} yet, and new replicas wait for that`;
 }

@@ -14,7 +14,7 @@ const QUIET_MS = 3_000;
 const DEAD_MS = 10_000;
 /** A replica that the leader could not reach, or whose store failed, gets no data for this long. */
 const EXCLUSION_MS = 30_000;
-const MAX_REPLICAS = 1_000;
+export const MAX_REPLICAS = 1_000;
 /**
  * The uptime assumed for a member that does not report one, such as a node that was started with a
  * fixed peer list.

@@ -280,7 +280,7 @@ export class Bootstrap {
     const self = memberOf(record.membership, this.#options.id);
     const how =
       self?.storeId === storeId
-        ? `received the bootstrap record from ${peer.id}`
+        ? `received the bootstrap record from ${peer.id}: the cluster is formed, with this node`
         : self === undefined
           ? `joining the cluster of ${peer.id}`
           : `this node has lost its earlier store (${self.storeId}): rejoining. It resyncs from ` +

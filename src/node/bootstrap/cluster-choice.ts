@@ -46,7 +46,7 @@ export class ClusterChoice {
     }
     if (peers.size > 0) {
       const text = `${peer.id} belongs to the cluster ${peer.clusterId}, but is not in this node's`;
-      const remedy = 'to join that cluster, list one of its members, or start without a list';
+      const remedy = `to join that cluster, list ${peer.id}. Otherwise look for a wrong address`;
       environment.log('warn', `${text} peer list: ${remedy}`);
       return;
     }

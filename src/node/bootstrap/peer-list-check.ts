@@ -19,7 +19,8 @@ export function checkConfiguration(
   const owner = ids.find((other) => membership.members[other]!.storeId === storeId);
   if (owner !== undefined && owner !== id) {
     const text = `this store belongs to ${owner}, not to ${id}: start it with --id ${owner}`;
-    throw new HoldfastError('configuration-mismatch', `${text} (the option id)`);
+    const other = `or use the data directory of node ${id}`;
+    throw new HoldfastError('configuration-mismatch', `${text} (the option id), ${other}`);
   }
   if (peers.size === 0 || membership.clusterId === '') return [];
   const same = peers.size === ids.length && ids.every((other) => peers.has(other));

@@ -93,7 +93,7 @@ export async function writeSeed(
     },
   });
   if (isFilled) return;
-  const remedy = 'use an empty one, or start its node if an earlier restore has completed it';
+  const remedy = 'use an empty one. If you have restored into this one before, just start its node';
   const text = `a restore needs an empty store, but this one has data: ${remedy}`;
   throw new HoldfastError('configuration-mismatch', text);
 }
@@ -116,7 +116,8 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
   if (lineage === undefined || id === undefined) {
     throw new HoldfastError(
       'corrupt-data',
-      `the restore record of this store is damaged (${clusterId}): restore it again`,
+      'the restore record of this store is damaged: restore the backup again, into an empty ' +
+        `store (the record reads '${clusterId}')`,
     );
   }
   const peers = new Map(ids.map((one) => [one, members[one]!.address]));
@@ -147,7 +148,7 @@ export function checkSeed(
     if (restored === started) continue;
     const isAlone = what === 'the peers' && seed.peers.size === 1;
     const remedy = isAlone
-      ? 'start it without peers'
+      ? 'start it without peers, then add the other nodes with `holdfast member add`'
       : 'give the start and the restore the same id, cluster name and peers';
     const text =
       `this store was restored or recovered for ${what} ${restored}, but it was started for ` +

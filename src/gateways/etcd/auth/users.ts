@@ -98,7 +98,7 @@ async function addInSteps(
 function passwordLogin({ node }: Client, password: string): Promise<LoginMethod> {
   checkDecoded('password', password);
   if (password !== '') return node.logins.hashPassword(password);
-  const rule = 'etcdserver: the field password must not be empty; hashedPassword is not supported';
+  const rule = 'etcdserver: the field password is empty: send the password there, not its hash';
   throw new StatusError(StatusCode.invalidArgument, rule);
 }
 

@@ -70,7 +70,8 @@ function memberAdd(): Promise<never> {
 }
 
 function memberUpdate(): Promise<never> {
-  return reject('a member advertises its own address: restart it with another `--listen`');
+  const remedy = 'restart it with another `--listen` or `--advertise`, and the cluster follows';
+  return reject(`a member advertises its own address: ${remedy}`);
 }
 
 function reject(text: string): Promise<never> {

@@ -25,7 +25,10 @@ function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
   const report = node.status();
   const errors: string[] = [];
   if (report.leader === '') errors.push('etcdserver: no leader');
-  if (node.isQuarantined) errors.push('etcdserver: the member is in quarantine');
+  if (node.isQuarantined) {
+    const why = 'it rejects clients, since its data may be wrong. See `holdfast verify --help`';
+    errors.push(`etcdserver: the member is in quarantine: ${why}`);
+  }
   if (isFull(report)) errors.push(`memberID:${idOf(report.id)} alarm:NOSPACE`);
   return Promise.resolve({
     header: headers.at(),
@@ -113,6 +116,6 @@ async function downgrade(
 ): Promise<Draft<'DowngradeResponse'>> {
   await requireOperator(client);
   if (action === CANCEL_DOWNGRADE) throw etcdError('noDowngrade');
-  const text = 'etcdserver: a cluster cannot be downgraded';
+  const text = 'etcdserver: Holdfast has no downgrade API: see docs/operators/how-to/upgrades.md';
   throw new StatusError(StatusCode.failedPrecondition, text);
 }

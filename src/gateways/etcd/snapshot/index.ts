@@ -1,5 +1,5 @@
 /** Reads the snapshots that `etcdctl snapshot save` takes of etcd 3.4 to 3.6. */
-import { HoldfastError, MalformedBytesError } from '../../../base/index.ts';
+import { HoldfastError } from '../../../base/index.ts';
 import type { ImportedLease, ImportedState } from '../../../registry/schema/index.ts';
 import { leaseRequest } from '../leases/lease-request.ts';
 import type { BoltDatabase } from './bolt.ts';
@@ -41,7 +41,8 @@ export async function readEtcdSnapshot(
 
 function checkSchema(database: BoltDatabase): void {
   if (!database.has('key') || !database.has('meta')) {
-    throw new MalformedBytesError("it is a bbolt database without etcd's buckets");
+    const text = "it is a bbolt database without etcd's buckets: use `etcdctl snapshot save`";
+    throw new HoldfastError('corrupt-data', text);
   }
   const version = database.get('meta', 'storageVersion')?.toString('latin1', 0, 32);
   if (version === undefined || KNOWN_SCHEMA.test(version)) return;

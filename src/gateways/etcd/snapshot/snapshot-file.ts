@@ -1,7 +1,7 @@
 /** A snapshot of etcd is its database, followed by the SHA-256 of the database. */
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { MalformedBytesError, MIB } from '../../../base/index.ts';
+import { HoldfastError, MalformedBytesError, MIB } from '../../../base/index.ts';
 import { BoltDatabase, readMeta, type BoltMeta, type RandomAccess } from './bolt.ts';
 
 const HASH_BYTES = 32;
@@ -39,7 +39,7 @@ function checkedHash(file: RandomAccess, databaseBytes: number): Uint8Array {
   const sizes = `it has ${file.size} bytes instead of ${expected}`;
   if (file.size >= databaseBytes && file.size % 512 === 0) {
     const remedy = 'a copy of member/snap/db may lack writes, so use `etcdctl snapshot save`';
-    throw new MalformedBytesError(`the SHA-256 at its end is missing: ${remedy}`);
+    throw new HoldfastError('corrupt-data', `the SHA-256 at its end is missing: ${remedy}`);
   }
   if (file.size < expected) throw new MalformedBytesError(`it is truncated: ${sizes}`);
   const end = file.size - HASH_BYTES;
@@ -92,7 +92,7 @@ async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess
     if (size <= MAX_SURPLUS_BYTES) continue;
     const { pages, pageBytes } = (meta ??= readMeta({ size, read }));
     if (size > pages * pageBytes + MAX_SURPLUS_BYTES)
-      throw new MalformedBytesError('it has trailing data');
+      throw new MalformedBytesError('it has trailing data after the end of its database');
   }
   return { size, read };
 }

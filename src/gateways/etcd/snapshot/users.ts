@@ -110,6 +110,7 @@ function checkPasswords(access: StoredAccess, passwords: ReadonlyMap<string, str
   if (!access.isEnabled || !lostPasswords(access, passwords).includes('root')) return;
   const text =
     "its authentication is enabled, and etcd's password hashes cannot be used: " +
-    'give at least the password of root, with --passwords or the option `passwords`';
+    'give at least the password of root, with --passwords or the option `passwords`. The flag ' +
+    'takes a JSON file like {"root": "secret"}. Users that you omit lose their passwords';
   throw new HoldfastError('invalid-argument', text);
 }

@@ -24,7 +24,10 @@ export function headlineOf(view: ClusterView): Headline {
   const { all, wantedVoters, waitsFor, otherCluster } = replicas;
   const node = lineText(view.node);
   if (otherCluster !== '') {
-    const harm = 'The two share neither data nor locks: stop all replicas of one of them.';
+    const harm =
+      'The two share neither data nor locks. If that address belongs to another service, correct ' +
+      'discovery. Otherwise choose the cluster whose data you keep, and stop all replicas of the ' +
+      'other.';
     return {
       severity: 'bad',
       title: 'Two clusters',
@@ -39,9 +42,12 @@ export function headlineOf(view: ClusterView): Headline {
     };
   }
   if (view.isSpare === true) {
-    const sentence = 'It holds no data. Open the page of a voter for keys, locks and sessions.';
-    if (view.leader !== undefined)
+    const spare = 'It holds no data, and waits in reserve until the cluster needs another member.';
+    if (view.leader !== undefined) {
+      const sentence = `${spare} Open the page of a voter for keys, locks and sessions.`;
       return { severity: 'good', title: `${node} is a spare`, sentence };
+    }
+    const sentence = `${spare} Check that the voters run, and that this replica can reach them.`;
     return { severity: 'bad', title: `${node} is a spare, and knows no leader`, sentence };
   }
   const headline = nodesHeadline(view);
@@ -95,7 +101,9 @@ function nodesHeadline(view: ClusterView): Headline {
   if (view.sessionUse !== undefined) return sessionsHeadline(view.sessionUse);
   const { nearLimits = [] } = view;
   if (nearLimits.length > 0) {
-    const sentence = `${nearLimits.map(lineText).join(', ')}.`;
+    const sentence =
+      `${nearLimits.map(lineText).join(', ')}. Requests beyond a limit are rejected. Raise that ` +
+      'of a user with "holdfast user limit", and that of a prefix with "holdfast quota set".';
     return { severity: 'warn', title: 'Some limits are nearly reached', sentence };
   }
   const title =
@@ -140,7 +148,7 @@ export function problemOf(node: NodeView, nodes: readonly NodeView[]): string {
   const { stateBytes = 0, stateLimitBytes } = node;
   if (stateLimitBytes !== undefined && stateBytes > stateLimitBytes * NEARLY_FULL) {
     const share = Math.round((stateBytes / stateLimitBytes) * 100);
-    return `uses ${share} % of its memory limit for the state`;
+    return `uses ${share} % of its memory limit for the state: delete keys, or add memory`;
   }
   return node.certificate ?? '';
 }

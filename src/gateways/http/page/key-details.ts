@@ -129,9 +129,9 @@ export class KeyDetails implements Details {
     const record = this.#record;
     const mine = button('Keep my text', () => {
       this.#base = this.#record?.modRevision ?? 0;
-      this.#showMessage('Saving now replaces the value that you have seen here.');
+      this.#showMessage("If you save, your text will override the other client's change.");
     });
-    const theirs = button('Take the new value', () => {
+    const theirs = button(record === undefined ? 'Discard my text' : 'Take the new value', () => {
       this.#take();
       this.#showMessage('');
     });
@@ -224,7 +224,7 @@ const HEX = 'The value is not plain text. It is shown as bytes in hexadecimal.';
 
 function rejectionText(error: unknown): string {
   if (error instanceof NoResponse) {
-    return 'The node did not respond, so the change may have been applied, or may still be.';
+    return 'The node did not respond, so the outcome is unknown. Reload the page to check the key.';
   }
   if (!(error instanceof Rejection)) throw error;
   return `Not saved: ${error.message}`;

@@ -160,7 +160,9 @@ export class MachineDetails implements Details {
       const { found } = await send<SettledView>('PUT', 'dead-letter', {}, body);
       const done = action === 'retry' ? 'runs again' : 'is discarded';
       const hasKey = this.#kind === 'queue' && action === 'retry';
-      const failed = `is no longer a dead letter${hasKey ? ', or another job has its key' : ''}`;
+      const failed = hasKey
+        ? 'was not retried. If it is still listed, wait for the other job that has the same key'
+        : 'is no longer a dead letter';
       this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {
       if (error instanceof Rejection) this.#outcome = error.message;

@@ -32,7 +32,7 @@ export function renewalText(queueEntry: QueueEntryView): string {
   const { remainingMs, ttlMs, delayed } = queueEntry;
   if (delayed) {
     const rest = remainingMs === undefined ? '' : `, for another ${durationText(remainingMs)}`;
-    return `its session has ended, and its lock delay keeps the lock held${rest}`;
+    return `its session has ended, but the option lockDelay keeps the lock held${rest}`;
   }
   if (remainingMs === undefined) return '';
   const end = `ends in ${durationText(remainingMs)}${UNLESS}`;
@@ -79,11 +79,12 @@ export function waitText(lock: LockView, position: number): string {
   if (lock.holders.length === 0) return 'being granted';
   if (lock.mode === 'semaphore') {
     const free = (lock.limit ?? 0) - (lock.permits ?? 0);
-    return `next; needs ${plural(queueEntry?.permits ?? 1, 'permit')}, ${countText(free)} free`;
+    const needed = plural(queueEntry?.permits ?? 1, 'permit');
+    return `next in line; needs ${needed}, ${countText(free)} free`;
   }
   const holders = lock.holders.length;
   if (lock.mode === 'shared') {
-    return `next; waiting for exclusive access, held by ${plural(holders, 'session')}`;
+    return `next in line; needs exclusive access to a lock shared by ${plural(holders, 'session')}`;
   }
   return `next, once session ${lock.holders[0]?.session} ends or releases it`;
 }

@@ -80,5 +80,5 @@ async function fetched(url: string, options: RequestInit): Promise<Response> {
 
 async function reasonOf(response: Response): Promise<string> {
   const text = (await response.text()).trim().slice(0, 1000);
-  return text === '' ? `The node responded with status ${response.status}. See its log.` : text;
+  return text || `The node or a proxy responded with status ${response.status}. See their logs.`;
 }

@@ -188,7 +188,7 @@ export class CheckedDriver implements BlockMedium {
     const isSameMemory =
       last?.bytes.buffer === bytes?.buffer && last?.bytes.byteOffset === bytes?.byteOffset;
     if (last !== undefined && last.first !== first && isSameMemory) {
-      this.#findings.suspicion ??= `${call} overwrote the bytes that it gave for ${last.first}`;
+      this.#findings.suspicion ??= `${call} overwrote the bytes of \`readBlock(${last.first})\``;
     }
     return bytes;
   }
@@ -256,7 +256,10 @@ export class CheckedDriver implements BlockMedium {
   }
 
   readChunk(id: number, position: number): Uint8Array | undefined {
-    const hint = this.#driver.copiesChunks === true ? ', with `copiesChunks`,' : '';
+    const hint =
+      this.#driver.copiesChunks === true
+        ? ' (with `copiesChunks`, `putChunk` must copy its bytes)'
+        : '';
     const call = `\`readChunk(${id}, ${position})\`${hint}`;
     return this.#read(call, chunkKey(id, position), () => this.#driver.readChunk(id, position));
   }

@@ -43,6 +43,8 @@ export class Findings {
     const threw = cause && `${this.thrown.get(cause)} threw: ${messageOf(cause)}`;
     const reason = this.suspicion ?? threw;
     if (typeof reason !== 'string') return error;
-    return new DriverFailure(`${reason}\n${messageOf(error)}`, { cause: error });
+    return new DriverFailure(`${reason}\nThe case then failed with: ${messageOf(error)}`, {
+      cause: error,
+    });
   }
 }

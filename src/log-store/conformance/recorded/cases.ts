@@ -140,7 +140,8 @@ async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promis
     report.poisoned.every((one) => one.startsWith('disk-')),
     report.poisoned.join(),
   );
-  assert.ok([3, 5].includes(report.lastIndex), 'all of a failed write or nothing');
+  const whole = 'a failed write of entries 4 and 5 must store both or neither';
+  assert.ok([3, 5].includes(report.lastIndex), `${whole}, but the log ends at ${report.lastIndex}`);
   await assertLog(await rig.open(join(home, '0')), entries(1, report.lastIndex + 1));
 }
 

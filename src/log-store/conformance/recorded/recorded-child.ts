@@ -122,7 +122,8 @@ class Run {
     rmSync(`${this.#traceFile}.hit`, { force: true });
     const isPoisoned = code !== 'none' && !/snapshot/i.test(step);
     if (isPoisoned && !code.startsWith('disk-')) {
-      throw new Error(`the error must have the code disk-full or disk-failed, but is ${code}`);
+      const rule = 'the error must be a HoldfastError with the code disk-full or disk-failed';
+      throw new Error(`${rule}, but its code is '${code}'`);
     }
     if ((await this.#attempt(isPoisoned ? 'writeVote' : 'writeEntry')) === 'none' && isPoisoned) {
       throw new Error('the write failed, but the store accepted another before it was reopened');

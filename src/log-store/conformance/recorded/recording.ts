@@ -26,6 +26,10 @@ export async function traceOf(child: Child, home: string): Promise<TraceEvent[][
   await child.waitForLine('never said');
   await child.ended('killed');
   const runs = parseTrace(readFileSync(join(home, 'trace')));
-  assert.ok(runs.length > 0, 'Node.js did not preload the library: set systemCalls to false');
+  const text =
+    "Node.js did not preload the suite's library that traces system calls (LD_PRELOAD). Use a " +
+    'dynamically linked Node.js, or set systemCalls to false, which leaves syncs and disk faults ' +
+    'untested';
+  assert.ok(runs.length > 0, text);
   return runs;
 }
