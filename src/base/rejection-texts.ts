@@ -7,7 +7,10 @@ const SEE_LEVEL = '`holdfast level` shows what the cluster waits for';
 const CLIENT_BUG = 'the client has a bug or an incompatible release: please report it';
 const MALFORMED = `the cluster rejected a malformed internal request; ${CLIENT_BUG} (detail: $&)`;
 const CHECK_RELEASES = 'check that client and node run compatible releases';
-const TOO_MANY_WRITES = 'this client has too many writes in flight';
+const TOO_MANY_WRITES = 'this client has too many writes in flight (await some, then retry)';
+const GIVE_SESSION =
+  'open one with `registry.openSession()` or `holdfast session open`, and pass it in the option ' +
+  '`session` (--session)';
 const MORE_MEMORY = 'give the nodes more memory (--max-old-space-size, maxStateBytes)';
 
 const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
@@ -17,8 +20,8 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/: that takes the right ("operate", and an admin [^"]*)$/, ': that needs the permission $1'],
   [/ an admin gives this right (with `holdfast role grant [^`]*`)$/, ' an admin can grant it $1'],
   [
-    /^somebody else has changed the rights:/,
-    'another client has changed users or roles, so retry:',
+    /^somebody else has changed the rights: .*/,
+    'another client has changed users or roles meanwhile, so this request was not applied: retry',
   ],
   [
     /^nobody could change rights any more: (`.*`) .*/,
@@ -34,13 +37,17 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^(there may be \d+) logins/, '$1 credentials'],
   [/^(there may be \d+) grants/, '$1 permissions'],
   [/^there may be (?=\d)/, 'there may be at most '],
+  [/^there may be .* in one role: [\w ]+$/, '$&, with `holdfast role revoke`'],
+  [/^there may be .* of one user: [\w ]+$/, '$&, with `holdfast user remove-login`'],
+  [/^there is no credential with the id \d+$/, '$&: `holdfast user list` shows the ids'],
   [/^the name (".*") in certificates stands for/, 'the certificate name $1 authenticates'],
+  [/^the certificate name .* already$/, '$&: to free it, use `holdfast user remove-login`'],
   [/^a grant of names above/, 'the key or prefix of a permission is longer than'],
   [/^a grant allows nothing$/, 'a permission must allow read, write or lock'],
   [/^a grant (from .*) has no names$/, 'a permission $1 has an empty range'],
   [
     /^a user's name has no colon, unlike (.*)/,
-    `a colon in the user name $1 needs cluster level 4: ${SEE_LEVEL}`,
+    `a colon in the user name $1 needs cluster level 4: omit it, or upgrade; ${SEE_LEVEL}`,
   ],
   [/^a (\w+)'s name has (1 to [\w ,]+), unlike /, 'a $1 name must have $2; got '],
   [
@@ -49,9 +56,13 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   ],
   [/^(lock .*): (token \d+) is not its holder's(;[\w ]+)$/, '$1 is not held with fencing $2$3'],
   [
+    /^(machine "[^"]*": lock .*): (token \d+) is not its holder's; ([\w ]+)$/,
+    '$1 is not held with fencing $2 ($3), so the command was rejected: acquire the lock again',
+  ],
+  [
     /^(lock .*) was lost with (session \d+): only a break ends its lock-delay$/,
-    '$1 cannot be released, because $2 of its holder has ended: wait until its `lockDelay` has ' +
-      'passed, or use `holdfast lock-break`',
+    '$1 is lost already, because $2 has ended. It becomes free by itself once its `lockDelay` ' +
+      'has passed: wait, or use `holdfast lock-break`',
   ],
   [
     /^(session \d+) is in the queue of (.*) already: it must leave (before it asks [\w ]+)$/,
@@ -65,9 +76,17 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/\. Put tenants into the data of jobs$/, '. Let several kinds of jobs share one queue'],
   [/^("[^"]*" threw: key ".*"): (name its prefix in `writes`[\w ]+)$/, '$1 is not writable: $2'],
   [/^(machine "[^"]*": this command is internal:) only [\w ]+$/, '$1 clients may not send it'],
-  [/ needs a session to act for$/, ' needs a session'],
-  [/^a map is (opened|detached) (from )?for a session$/, 'a map cannot be $1 without a session'],
-  [/ prunes, so (entries belong to sessions: [\w ]+)$/, ' has the option `prune`, so its $1'],
+  [/ needs a session to act for$/, ` needs a session: ${GIVE_SESSION}`],
+  [
+    /^a map is (opened|detached) (from )?for a session$/,
+    `a map cannot be $1 without a session: ${GIVE_SESSION}`,
+  ],
+  [/^(map ".*") prunes, so (?=entries belong to)/, '$1 has the option `prune`, so its '],
+  [/^(machine "[^"]*":) the machine has (?=\d+ timers)/, '$1 it has reached its limit of '],
+  [
+    /^there is no room for a result of this size, which is kept for retries:/,
+    'the command was not applied, because there is no room for its large result:',
+  ],
   [/(: it expired, was closed, or never) was$/, '$1 existed'],
   [/^unacknowledged answers /, `${TOO_MANY_WRITES}: unacknowledged responses `],
   [/^sequence (?=\d+ is more than \d+ \(maxWindow\))/, `${TOO_MANY_WRITES}: sequence number `],
@@ -83,6 +102,10 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     `the command needs cluster level $1, but the cluster is at level $2: ${SEE_LEVEL}`,
   ],
   [/^(the \w+ cannot be read:) no ([a-z ]+?)(?: type)? has the number/, '$1 unknown $2 type'],
+  [
+    /^the (\w+) cannot be read: (?=transactions nested|it changes the keys|its lists have)/,
+    'the $1 is too large: ',
+  ],
   [/^the (command|query) cannot be read: .*/, `$&; ${CHECK_RELEASES}`],
   [/^joined commands cannot be joined again$/, 'a batch cannot contain a batch'],
   [/^(a command of type \w+) is not joined to others$/, '$1 cannot be part of a batch'],
@@ -99,7 +122,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^(session \d+ has \d+) edges (and unacknowledged notices)/, '$1 links, monitors $2'],
   [
     /^hash trees are locked for a session, and none is named$/,
-    'locking the hash trees needs a session',
+    `locking the hash trees needs a session: ${GIVE_SESSION}`,
   ],
   // These lack a next step.
   [/^("[^"]*" threw: )?expected (the counts|at most) [\w ]+ (effects|dead letters)$/, MALFORMED],
@@ -108,7 +131,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^(version 0 of "[^"]*"|only the leader may sweep jobs)$/, MALFORMED],
   [/^(a sequence number needs a session|acknowledged \d+ must be below [\w ']+)$/, MALFORMED],
   [/^(this hash of a password has [\w ,]+|a \w+ is checked by hashes of \d+ bytes)$/, MALFORMED],
-  [/^(a batch cannot contain a batch|\w+ cannot be part of a batch)$/, MALFORMED],
+  [/^(a batch cannot contain a batch|[\w ]+ cannot be part of a batch)$/, MALFORMED],
   [/^key ".*" is reserved: keys that [^:]+ (registry's own|unlock only)$/, '$&; use another key'],
   [/^map "[^"]*" of revision \d+ was dropped: [\w ]+$/, '$&; open the map again'],
   [/^there is no quota for keys that begin with "[^"]*"$/, '$&: see `holdfast quota list`'],
@@ -122,22 +145,28 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     /^(the nodes are short of memory for the state, and) its (next job is large: delete data)$/,
     `$1 the queue's $2, or ${MORE_MEMORY}`,
   ],
-  [/^the nodes are short of memory for results, [\w ()]+$/, `$&; delete data, or ${MORE_MEMORY}`],
+  [
+    /^(the nodes are short of memory) for results, [\w ()]+$/,
+    '$1, so each client may have only one write in flight, and this one was rejected: retry ' +
+      `after the earlier one, delete data, or ${MORE_MEMORY}`,
+  ],
   [/^a request of jobs has an invalid [\w ]+$/, `$&; correct that argument, or ${CHECK_RELEASES}`],
   [
     /^"[^"]*" is in use as [\w ]+, not as [\w ]+$/,
     'lock $&; use the same options for this name everywhere, or another name',
   ],
+  [/(?<=^lock "[^"]*" is in use as [^;]*)\b\d+ of (\d+) permits/g, 'a semaphore with limit $1'],
   [
     /^session \d+ is no longer in the queue of lock "[^"]*" with token \d+: it was removed$/,
     '$&; stop any work that the lock protects, and acquire the lock again',
   ],
   [/^session \d+ is not open for this login: [\w ,]+ logged in$/, '$&; open a new session'],
-  [/^there is no map "[^"]*": it was never opened, or dropped$/, '$&; opening the map creates it'],
+  [/^(there is no map "[^"]*"): it was never opened, or dropped$/, '$1: opening a map creates it'],
   [/^map "[^"]*": it was created with \w+ \w+, not \w+$/, '$&; open it with its original options'],
   [
-    /^sequence \d+ was acknowledged \(all up to \d+ are\)$/,
-    '$&, so the result of this write is no longer stored: read the data before you repeat it',
+    /^sequence (\d+) was acknowledged \(all up to \d+ are\)$/,
+    'this write (sequence number $1) may have been applied, but its result is no longer stored: ' +
+      'read the data before you repeat it',
   ],
   [
     /^an operator had this command skipped \([\w-]+\)$/,

@@ -223,7 +223,7 @@ export class Engine {
       failed: (error) => {
         runtime.instruments.diskFailures.add(1);
         this.health.failed(error);
-        const text = `${error.message}; whether it was applied is not known`;
+        const text = `${error.message}; whether the command was applied is not known`;
         this.proposals.failAll(failure(error.code, text, { outcome: 'unknown' }));
       },
       recovered: () => runtime.environment.log('info', 'the log store accepts writes again'),

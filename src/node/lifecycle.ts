@@ -12,6 +12,7 @@ import {
   InvariantError,
   needsNewerRelease,
   NewerFormatError,
+  REPLACE_STORE,
   REPORT_BUG,
   throwIfNewer,
   messageOf,
@@ -30,6 +31,8 @@ import { LoopStalls } from './runtime/loop-stalls.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { startNode, type RunningNode } from './start-node.ts';
 import { StartProgress } from './start-progress.ts';
+
+const RESTART = 'and a restart is as safe as after a crash';
 
 type Phase = 'new' | 'starting' | 'running' | 'stopping' | 'stopped';
 
@@ -218,16 +221,16 @@ export class Lifecycle {
     const { transport, store, environment } = this.#options;
     if (this.#outdatedBy !== undefined) {
       await markOutdated(store, this.#outdatedBy).catch((error: unknown) => {
-        environment.log(
-          'error',
-          `cannot mark the store as out of date: ${messageOf(error)}. ` +
-            'Move it aside, and do not start a node on it again',
-        );
+        const text =
+          `cannot mark the store as out of date: ${messageOf(error)}. The previous error says ` +
+          `why no node may start on it again. ${REPLACE_STORE}`;
+        environment.log('error', text);
       });
     }
     for (const part of [transport, store]) {
       await part.close().catch((error: unknown) => {
-        environment.log('warn', `closing failed: ${messageOf(error)}. The node stops anyway`);
+        const text = `closing the ${part === store ? 'store' : 'transport'} failed`;
+        environment.log('warn', `${text}: ${messageOf(error)}. The node stops anyway, ${RESTART}`);
       });
     }
   }
@@ -249,8 +252,6 @@ function fatalError(error: unknown): HoldfastError {
   if (error instanceof NewerFormatError) return needsNewerRelease(error);
   const isBug = error instanceof InvariantError;
   const kind = isBug ? `a broken invariant (${REPORT_BUG})` : 'an unexpected error';
-  return new HoldfastError('internal', `${kind}: ${messageOf(error)}`, {
-    outcome: 'unknown',
-    cause: error,
-  });
+  const text = `${kind}: ${messageOf(error)}. The node writes nothing more, ${RESTART}`;
+  return new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
 }

@@ -125,7 +125,8 @@ class HoldfastNode implements RaftNode {
     const broken = engine.writer.failure;
     const { voters } = engine.raft.membership;
     if (broken !== undefined && voters.length === 1 && voters[0] === this.id) {
-      return failure(broken.code, `the only voter cannot write to its disk: ${broken.message}`);
+      const text = `the only voter cannot write to its disk: ${broken.message}`;
+      return failure(broken.code, `${text}. Free some space or repair the disk, then retry`);
     }
     return engine.calls.overloadedBy(1, command.length);
   }

@@ -162,7 +162,7 @@ export class BackupDecoder {
     if (bytes.length < OPENING_BYTES) return false;
     const version = new ByteReader(bytes, MAGIC.length).u32();
     if (version !== FORMAT_VERSION) {
-      const text = `a backup of format version ${version}; this version reads ${FORMAT_VERSION}`;
+      const text = `a backup of format version ${version}; this release reads ${FORMAT_VERSION}`;
       throw new HoldfastError('wrong-version', `${text}: use the release that took the backup`);
     }
     this.#advance(OPENING_BYTES);

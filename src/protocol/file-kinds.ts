@@ -4,7 +4,7 @@
 export const HEAD_BYTES = 512;
 export const BACKUP_MAGIC = 'HFBACKUP';
 export const ETCD_SNAPSHOT_REMEDY =
-  'this is a snapshot of etcd: `holdfast snapshot restore` creates a cluster from it';
+  'a snapshot of etcd cannot be used here: `holdfast snapshot restore` creates a cluster from it';
 
 /** Returns one character for each of the first bytes. The other functions take this text. */
 export function headOf(bytes: Buffer): string {

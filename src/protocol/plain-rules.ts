@@ -36,10 +36,11 @@ function plainRule(issue: z.core.$ZodRawIssue): string {
       return `there is no field ${issue.keys.map((key) => `'${key}'`).join(', ')}`;
     case 'invalid_union':
       return input === undefined ? 'it is missing' : `it cannot be ${JSON.stringify(input)}`;
+    case 'invalid_key':
+      return issue.issues[0]?.message ?? 'this key is not valid';
     case 'custom':
     case 'invalid_element':
     case 'invalid_format':
-    case 'invalid_key':
     case 'not_multiple_of':
       return issue.message ?? 'it is not valid';
     default:

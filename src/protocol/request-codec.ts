@@ -220,7 +220,7 @@ export class OversizedRequestError extends MalformedBytesError {
   readonly id: number;
 
   constructor(bytes: number, id: number) {
-    super(`request of ${bytes} bytes: the limit for its type is ${MAX_PLAIN_REQUEST_BYTES}`);
+    super(`request of ${bytes} bytes: shorten its arguments to ${MAX_PLAIN_REQUEST_BYTES} bytes`);
     this.name = 'OversizedRequestError';
     this.id = id;
   }
@@ -350,7 +350,7 @@ function writeFilter(writer: ByteWriter, filter: WatchFilter): void {
 
 function readFilter(reader: ByteReader): WatchFilter {
   const types = WATCHED_TYPES[reader.u8()];
-  if (types === undefined) throw new MalformedBytesError('unknown type of events');
+  if (types === undefined) throw new MalformedBytesError('a watch has an unknown event filter');
   const previous = reader.boolean();
   const causes = Array.from({ length: reader.u8() }, () => causeOf(reader.u8()));
   return { types, causes, previous };

@@ -33,6 +33,8 @@ import type {
   StatusReport,
 } from './requests.ts';
 
+const BAD_ID = "the node's response has an invalid id; check that its release is compatible";
+
 const OK = 1;
 const ERROR = 2;
 const STATUS = 3;
@@ -138,9 +140,7 @@ export function decodeResponse(bytes: Uint8Array): Response {
   const { version, tag } = readHeader(reader);
   const id = reader.varint();
   const response = decodeFields(reader, version, tag, id);
-  if (id === 0 && response.type !== 'leader') {
-    throw new MalformedBytesError('only a leader notification may have id 0');
-  }
+  if (id === 0 && response.type !== 'leader') throw new MalformedBytesError(BAD_ID);
   if (!mayHoldMore(version)) reader.end();
   return response;
 }
@@ -173,7 +173,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
     case BACKUP_CHUNK:
       return { type: 'backupChunk', id, payload: readPayload(reader, version) };
     case LEADER:
-      if (id !== 0) throw new MalformedBytesError('a leader notification must have id 0');
+      if (id !== 0) throw new MalformedBytesError(BAD_ID);
       return leaderNotice(reader);
     default:
       throw new MalformedBytesError(`unknown response type ${tag}`);

@@ -39,7 +39,7 @@ export const serverNameSchema: z.ZodType<string> = z
   .string()
   .refine(
     (name) => isIP(name) === 0,
-    'serverName must be a host name, not an IP address; without it the dialed address is checked',
+    'serverName must be a host name, not an IP address; omit it to check the dialed address',
   );
 
 /** Reads a setting that is on or off; undefined if the text means neither. */

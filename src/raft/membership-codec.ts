@@ -151,7 +151,7 @@ export function decodeMembership(bytes: Uint8Array): Membership {
     );
   }
   if (!promotable.every((id) => learners.includes(id))) {
-    throw new MalformedBytesError('only learners can be promoted');
+    throw new MalformedBytesError('a malformed membership: only learners can be promoted');
   }
   const members = Object.fromEntries(entries) as Record<NodeId, Member>;
   return { clusterId, voters, outgoing, learners, promotable, members, ...end };

@@ -125,7 +125,8 @@ export class MachineDigests {
         ? `the leader ran Node.js ${leaders} and this one runs Node.js ${own}, which changes the ` +
           'results of functions such as `Math.pow`'
         : '`apply` depends on a clock, on randomness or on the version of Node.js';
-    const how = supports(level, 'freshSnapshots') ? '' : ' with an empty data directory';
+    const emptied = ' with an empty data directory (keep the old one)';
+    const how = supports(level, 'freshSnapshots') ? '' : emptied;
     return (
       `state machine ${machine} diverged from the leader at log index ${index}, so this node ` +
       `does not serve it. Likely causes: ${cause}; or \`apply\` was changed without a new ` +

@@ -90,11 +90,12 @@ export class Affiliation {
     const { listing, neighbors } = search;
     const newer = neighbors.responses().find((one) => this.#relation(one).endsWith('successor'));
     if (newer !== undefined) {
-      return `${newer.address} belongs to a restored cluster, which may have replaced this one`;
+      const effect = "which may have replaced this replica's cluster";
+      return `${newer.address} belongs to a restored cluster, ${effect}`;
     }
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
-    if (copy !== undefined) return `${copy.address} runs on a copy of its store: stop that replica`;
+    if (copy !== undefined) return copyAt(copy.address);
     const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
     if (!isOver) return 'it is asking the other replicas whether its data is still current';
@@ -123,10 +124,7 @@ export class Affiliation {
       notices.foundOtherCluster(own, clusterId, address);
     } else if (relation === 'successor') this.#yieldTo(response);
     else if (relation === 'inferior-copy') {
-      notices.repeat(
-        'error',
-        `${address} runs on a copy of this replica's store: stop that replica`,
-      );
+      notices.repeat('error', copyAt(address));
     } else if (relation === 'superior-copy') {
       superseded('data-in-use', `${address} runs on a copy of this store, and has taken over`);
     }
@@ -140,8 +138,10 @@ export class Affiliation {
     if (!slot.rewrite({ type: 'recover', clusterId })) return;
     this.#surveysUntilMs = undefined;
     this.boundId = '';
-    const text = `an operator has abandoned ${clusterId}: this replica recovers it`;
-    environment.log('warn', `${text} as a new cluster, which begins with this replica's data`);
+    const text =
+      `an operator has abandoned the cluster ${clusterId} (\`holdfast recover --abandon\`): this ` +
+      'replica starts a new one with its own data. Writes that only lost voters had are gone';
+    environment.log('warn', text);
   }
 
   #relation(response: OfferResponse): Relation {
@@ -191,19 +191,24 @@ export class Affiliation {
    */
   #yieldTo({ address, clusterId }: OfferResponse): void {
     const { environment, slot, superseded } = this.#parts;
-    const text = `the cluster ${clusterId} at ${address} has replaced ${this.clusterId}`;
+    const own = `this replica's cluster ${this.clusterId}`;
+    const text = `the cluster ${clusterId} at ${address} has replaced ${own}`;
     if (this.hasData && !wasRecoveredFrom(clusterId, this.clusterId))
       return superseded('wrong-cluster', text);
     if (!slot.discard()) return;
     this.#surveysUntilMs = undefined;
     this.boundId = clusterId;
-    environment.log('warn', `${text}: this replica joins it`);
+    environment.log('warn', `${text}: this replica empties its store, and joins the new cluster`);
   }
 }
 
+function copyAt(address: string): string {
+  return `${address} runs on a copy of this replica's store: stop the replica at that address`;
+}
+
 const TO_RESCUE =
-  'This store may hold writes that the other lacks: save them with `backupStore` or ' +
-  '`holdfast recover --data`';
+  'This store may hold writes that the running cluster lacks: if you need them, back it up with ' +
+  '`backupStore` or `holdfast recover --data`';
 
 export function supersededError(by: OutdatedBy, reason: string): HoldfastError {
   const remedy = `${TO_RESCUE}. Then empty the store, and start the replica again`;

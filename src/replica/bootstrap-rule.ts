@@ -50,7 +50,8 @@ export function bootstrapBlocker(view: BootstrapView): string | undefined {
   const gap = silence(view);
   if (gap !== undefined) return gap;
   if (!view.mayCreate) {
-    return 'no cluster was found, and the option `create` does not allow a new one';
+    const remedy = 'for a first deploy, set it to true or a future date';
+    return `no cluster was found, and the option \`create\` does not allow a new one: ${remedy}`;
   }
   const unlisted = evidenceGap(view);
   if (unlisted !== undefined) return unlisted;
@@ -61,7 +62,7 @@ export function bootstrapBlocker(view: BootstrapView): string | undefined {
   if (lowest !== undefined && lowest < address)
     return `${lowest} is expected to bootstrap the cluster`;
   const twin = responses.find((one) => one.address === address && one.id !== id);
-  return twin && `${twin.id} has the address ${address}, too: give each replica its own`;
+  return twin && `${twin.id} has this replica's address ${address}, too: give each its own`;
 }
 
 /** Returns why this replica cannot be sure that it knows all others; undefined if it can. */
@@ -93,13 +94,14 @@ function silence({ discovered, neighbors, expected, nowMs }: BootstrapView): str
 }
 
 function existingCluster(view: BootstrapView, members: readonly OfferResponse[]): string {
-  const exists = `a cluster exists at ${named(members.map((one) => one.address))}`;
-  const foreign = 'If it belongs to another service, give each service its own clusterName';
+  const addresses = named(members.map((one) => one.address));
+  const exists = `a cluster exists at ${addresses}`;
+  const foreign = 'If a cluster belongs to another service, give each service its own clusterName';
   if (view.listsCluster && !members.some(({ clusterId }) => view.listsCluster?.(clusterId))) {
-    return `${exists}, but discovery lists none of its replicas. ${foreign}`;
+    return `${exists}, but discovery lists none of its replicas: check \`discover\`. ${foreign}`;
   }
   if (new Set(members.flatMap(({ clusterId }) => clusterId || [])).size > 1) {
-    return `${exists}, but these replicas belong to several clusters. ${foreign}`;
+    return `replicas at ${addresses} belong to several clusters: check \`discover\`. ${foreign}`;
   }
   if (members.some(({ node, listsSender }) => node?.isLeader === true && listsSender === false)) {
     const problem = `its leader's discovery does not list ${view.address}`;

@@ -20,7 +20,7 @@ const MAX_GAP_MS = 5_000;
 export type Discovered = readonly string[] | { readonly reason: string };
 
 export class Listing {
-  discovered: Discovered = { reason: 'it has not responded yet' };
+  discovered: Discovered = { reason: 'its first lookup has not finished yet' };
   /** Whether a call of discovery has ended, with or without a result. */
   hasTried = false;
   readonly #host: ReplicaHost;

@@ -90,8 +90,8 @@ export class NodeSlot {
 
   async #remember(clusterId: string): Promise<void> {
     await this.#host.editStore({ type: 'spare', clusterId }).catch((error: unknown) => {
-      const text = `this replica cannot record its cluster in its store: ${messageOf(error)}`;
-      const remedy = 'It keeps serving, as it holds no data, but check its disk';
+      const text = `this replica cannot write the cluster id to its store: ${messageOf(error)}`;
+      const remedy = 'It is a spare without data, so nothing is lost, but check its disk';
       this.#host.environment.log('warn', `${text}. ${remedy}`);
     });
     this.#remembered = clusterId;

@@ -30,10 +30,12 @@ export class Notices {
     const kind = other === own ? 'a second cluster with the id' : 'another cluster,';
     const text = `${address} belongs to ${kind} ${other}`;
     this.#other = { text, atMs: this.#environment.now() };
-    const harm = `this is ${own}, and the two share neither data nor locks`;
+    const how = other === own ? "this replica's cluster has split" : `this replica is in ${own}`;
+    const harm = `${how}, and the two share neither data nor locks`;
     const remedy =
       'If it belongs to another service, correct discovery, and give each service its own ' +
-      'clusterName. Otherwise stop all replicas of one cluster, and delete their stores';
+      'clusterName. Otherwise choose one cluster to give up: back it up, stop all its replicas, ' +
+      'and delete their stores. See docs/operators/runbooks/alerts.md';
     this.#log('other', REPEAT_MS, 'error', `${text}: ${harm}. ${remedy}`);
   }
 

@@ -428,8 +428,10 @@ export class Replica {
     const lostId = partners.find((one) => isSoleSurvivor({ ...this.#view(), ...own, lostId: one }));
     if (!this.#isUnblocked(lostId === undefined, SETTLE_MS)) return;
     if (!this.#slot.rewrite({ type: 'soleVoter' })) return;
-    const text = `the other voter, ${lostId}, is gone for good. This replica has all its writes`;
-    this.#host.environment.log('warn', `${text}, and continues as the only voter`);
+    const text =
+      `the other voter, ${lostId}, is gone for good: discovery no longer finds it. This replica ` +
+      'has all its writes, and continues as the only voter. Start another replica for redundancy';
+    this.#host.environment.log('warn', text);
   }
 
   #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {

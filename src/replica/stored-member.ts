@@ -64,7 +64,7 @@ export async function readStoredMember(
   }
   const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
   if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {
-    const remedy = 'empty it, and give the backup to all replicas as the option `restore`';
+    const remedy = 'empty the store, and give all replicas the backup as the option `restore`';
     const text = `this store holds a restored backup for a node with \`peers\`: ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
   }

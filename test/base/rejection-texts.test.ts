@@ -17,7 +17,7 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
     `user "ada" may not: that takes the right "operate", and an admin gives this right ${GRANT}`,
     `that needs the permission "operate", and an admin can grant it ${GRANT}`,
   ],
-  ['somebody else has changed the rights: they were', 'users or roles, so retry: they were'],
+  ['somebody else has changed the rights: they were', 'so this request was not applied: retry'],
   [
     'nobody could change rights any more: `holdfast user add` adds an admin with a login',
     'no admin with a credential that never expires: `holdfast user add` adds one',
@@ -40,7 +40,7 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ['a map is detached from for a session', 'cannot be detached without a session'],
   [
     'map "m" prunes, so entries belong to sessions: put needs a session to act for',
-    'has the option `prune`, so its entries belong to sessions: put needs a session',
+    'has the option `prune`, so its entries belong to sessions: put needs a session: open one',
   ],
   ['session 1 is not open: it expired, was closed, or never was', 'or never existed'],
   ['unacknowledged answers of the session exceed 7 bytes', 'unacknowledged responses of'],
@@ -104,6 +104,27 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ['"s" is in use as 1 of 3 permits, not as exclusive', 'use the same options'],
   ['sequence 4 was acknowledged (all up to 5 are)', 'read the data before you repeat it'],
   ['an operator had this command skipped (1207-0-9f3a61c4)', 'do not send it again'],
+  ['lock needs a session to act for', 'a session: open one with `registry.openSession()`'],
+  ['a map is opened for a session', 'without a session: open one with'],
+  ['hash trees are locked for a session, and none is named', 'needs a session: open one with'],
+  ['there may be 100 grants in one role: remove those', 'those, with `holdfast role revoke`'],
+  ['there may be 100 logins of one user: remove those', 'with `holdfast user remove-login`'],
+  ['there is no login with the id 8', '8: `holdfast user list` shows the ids'],
+  ['the name "c" in certificates stands for user "b" already', 'already: to free it, use'],
+  [
+    'machine "m": lock "a": token 2 is not its holder\'s; nobody holds it',
+    'state machine "m": lock "a" is not held with fencing token 2 (nobody holds it), so the',
+  ],
+  ['machine "m": the machine has 2 timers (maxMachineTimers)', 'reached its limit of 2 timers'],
+  ['there is no room for a result of this size, which is kept for retries: the', 'not applied'],
+  ['the command cannot be read: transactions nested deeper than 32', 'command is too large: tr'],
+  ['a command of type compact is not joined to others', 'rejected a malformed internal request'],
+  ['there is no map "m": it was never opened, or dropped', '"m": opening a map creates it'],
+  ['the nodes are short of memory for results, so a session has one', 'one write in flight'],
+  [
+    '"s" is in use as 1 of 3 permits, not as 12 of 15 permits',
+    'as a semaphore with limit 3, not as a semaphore with limit 15; use',
+  ],
 ];
 
 test('[API-909] rejections are shown in the standard terms', () => {

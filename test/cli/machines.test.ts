@@ -41,7 +41,8 @@ test('[SM-116] status shows the active machines, and which member holds one up',
     'version 3 of state machine orders is not active yet: b has version 2',
     'version 1 of state machine queue is not active yet: c does not have it',
   ].join('; ');
-  await until('the leader has logged it', () => lines.includes(waiting));
+  const logged = `${waiting}. Deploy the new code to all nodes`;
+  await until('the leader has logged it', () => lines.includes(logged));
 });
 
 const orders = defineStateMachine({

@@ -194,7 +194,10 @@ cases.set(
       await replica.printed(/not ready after/);
       const status = await runCli(['status', '--discover', address]);
       assert.match(status.stdout, / no +no cluster was found/);
-      assert.match(status.stderr, /`create` does not allow a new one$/m);
+      assert.match(
+        status.stderr,
+        /`create` does not allow a new one: for a first .* future date$/m,
+      );
       assert.match(await fetched(address, '/readyz'), /^503 .*`create`/);
       replica.kill('SIGTERM');
       assert.equal((await replica.result).code, 0);

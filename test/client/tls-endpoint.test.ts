@@ -45,6 +45,6 @@ test('[API-123] an IP address as serverName is rejected with what to do', async 
   for (const serverName of ['127.0.0.1', '::1']) {
     const error = await connect({ endpoints, tls: { serverName } }).catch((thrown) => thrown);
     assert.ok(error instanceof HoldfastError && error.code === 'invalid-argument');
-    assert.match(error.message, /serverName must be a host name, not an IP address; without it/);
+    assert.match(error.message, /serverName must be a host name, not an IP address; omit it/);
   }
 });

@@ -55,7 +55,7 @@ test('[OWN-11] verify names the replica that differs, and the one that fails', a
   assert.equal(found.diverged, true);
   const [a, b, c] = found.members;
   assert.notEqual(a!.hash, b!.hash);
-  assert.deepEqual(c, { id: 'c', problem: 'its snapshot failed: not here' });
+  assert.deepEqual(c, { id: 'c', problem: 'its state was not compared: not here' });
   const [line = ''] = cluster.log.filter((one) => one.includes('replicas differ'));
   assert.match(line, /^a warn .*replicas differ at log index \d+: a and b differ$/);
 });
@@ -69,7 +69,7 @@ test('[OWN-11] verify reports which member did not respond in time', async () =>
   assert.equal(diverged, false);
   assert.deepEqual(
     members.find(({ id }) => id === gone.id),
-    { id: gone.id, problem: 'no response in time' },
+    { id: gone.id, problem: 'no response in time: check that it runs, or give a longer timeout' },
   );
   assert.equal(members.filter(({ hash }) => hash !== undefined).length, 2);
 });

@@ -124,7 +124,7 @@ test('[OWN-20] verify names the map whose order differs on a restored node', asy
     const { differences } = await nodes[0]!.verify({ timeout: '30s' });
     assert.deepEqual(
       differences?.map(({ kind, text }) => [kind, text]),
-      [['order', 'begun, the order of entries from key "x" on: a and b agree, c differs']],
+      [['order', 'begun, entry order differs from key "x" on: a and b agree, c differs']],
     );
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));

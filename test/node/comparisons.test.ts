@@ -106,7 +106,7 @@ test('[OWN-20] a member that is away does not keep others from naming what diffe
   const { members, differences, note } = await compare(cluster, leader);
   assert.deepEqual(
     members.find(({ id }) => id === away.id),
-    { id: away.id, problem: 'no response in time' },
+    { id: away.id, problem: 'no response in time: check that it runs, or give a longer timeout' },
   );
   assert.equal(differences?.length, 1);
   assert.match(differences[0]!.text, /^counts, key "x": . and . agree, b differs$/);
@@ -134,7 +134,7 @@ test('[TREE-59] only the entries are compared for a machine whose keys are in tr
   assert.equal(diverged, false);
   assert.deepEqual(
     members.find(({ id }) => id === away.id),
-    { id: away.id, problem: `it is not connected to ${leader.id}` },
+    { id: away.id, problem: `it is not connected to ${leader.id}: check the network between them` },
   );
 });
 

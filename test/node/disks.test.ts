@@ -60,7 +60,10 @@ test('[NODE-403] a disk that is slow, but quick enough to lead, is reported', as
   for (const disk of disks) disk.latencyMs = 300;
   await write();
   const [led, followed] = [leader.node.status(), follower.node.status()];
-  assert.match(led.slowDisk!, /^slow disk: every write of the cluster waits \d{3} ms$/);
+  assert.match(
+    led.slowDisk!,
+    /^slow disk: every write of the cluster waits \d{3} ms, because this node leads$/,
+  );
   assert.match(followed.slowDisk!, /^slow disk: a durable write takes \d{3} ms$/);
   assert.equal(led.unhealthy, undefined);
   assert.equal(lines.filter((line) => line.startsWith('warn slow disk: ')).length, 2);

@@ -135,8 +135,9 @@ test('[BACKUP-7] a seeded node neither joins another cluster nor lets its nodes 
   const [a = ''] = await rejections(cluster, ['a', 'b']);
   assert.match(
     a,
-    /restored backup (ab){8}, but c belongs to another cluster, [0-9a-f-]{41}: stop that cluster/,
+    /restored backup (ab){8}, but c belongs to another cluster, [0-9a-f-]{41}: if the backup is/,
   );
+  assert.match(a, /to replace that cluster, stop it, and restore on c too/);
 });
 
 test('[BACKUP-7] a seeded node starts only with the options of its restore', async () => {

@@ -116,7 +116,7 @@ test('[H4] [TREE-5] the keys of a segment and their hashes add up to the sub-pre
   const none = { type: 'treeKeys', path: ['b', 'x'], segment: 0, after: undefined } as const;
   assert.deepEqual(askTree(rig, none).hashes, []);
   const message = rejected(rig.ask({ ...none, path: ['b'] }), 'invalid-argument');
-  assert.match(message, /prefix and a sub-prefix/);
+  assert.match(message, /two parts: \[prefix, sub-prefix\]/);
   rejected(rig.ask({ ...none, segment: 1024 }), 'invalid-argument');
 });
 

@@ -32,7 +32,7 @@ test('[REPLICA-1] discovery must list the replica, under any of its names', () =
   assert.equal(obstacle({ discovered: { reason: 'ENOTFOUND' } }), 'discovery fails: ENOTFOUND');
   const alias = neighbor('a-name:1', { id: 'own', address: 'b:1' });
   assert.equal(obstacle({ discovered: ['a-name:1'] }, alias), 'none');
-  assert.match(obstacle({}, neighbor('c:1', { address: 'b:1' })), /has the address b:1, too/);
+  assert.match(obstacle({}, neighbor('c:1', { address: 'b:1' })), /replica's address b:1, too/);
 });
 
 test('[REPLICA-1] every known address must have responded, and lately', () => {

@@ -128,7 +128,7 @@ export class ForwardReceiver {
     } catch (error) {
       const text =
         `a forwarded request from ${request.from} is damaged: ${messageOf(error)}` +
-        '; check that all nodes run compatible releases';
+        '. It was dropped; check that all nodes run compatible releases';
       this.#runtime.environment.log('warn', text);
       return undefined;
     }

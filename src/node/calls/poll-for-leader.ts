@@ -20,7 +20,7 @@ export function pollForLeader<Id>(options: LeaderPoll<Id>): Promise<Id> {
         const leader = options.leader();
         if (leader !== undefined) resolve(leader);
         else if (environment.now() < deadlineMs) environment.setTimer(intervalMs, poll);
-        else reject(new HoldfastError('no-leader', `${id} knows no leader yet`));
+        else reject(new HoldfastError('no-leader', `${id} knows no leader yet: check its peers`));
       } catch (error) {
         reject(error);
       }

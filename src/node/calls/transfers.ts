@@ -31,8 +31,9 @@ export class Transfers implements LeaderService {
       return this.#unavailable('not-applied');
     }
     const responds = this.#raft.status().progress[busy]?.recentlyActive === true;
-    const what = responds ? 'is still applying its log' : 'does not respond to this leader';
-    const text = `${busy} ${what}: transfer leadership once its status shows it ready`;
+    const text = responds
+      ? `${busy} is still applying its log: transfer leadership once its status shows it ready`
+      : `${busy} does not respond to this leader: check that it runs and can be reached, and retry`;
     return failure('timeout', text);
   }
 
@@ -48,10 +49,7 @@ export class Transfers implements LeaderService {
         settleWaiter(waiter, failure('membership-refused', alone));
         return true;
       }
-      settleWaiter(
-        waiter,
-        failure('no-quorum', 'no other voter can be reached to take over: see `holdfast status`'),
-      );
+      settleWaiter(waiter, failure('no-quorum', 'no other voter can be reached to take over'));
       return true;
     }
     // Wait while the target is behind: it could serve no client until it has caught up, whereas
@@ -89,7 +87,7 @@ export class Transfers implements LeaderService {
     this.#pending = [];
     // The outcome is unknown: the target may have been asked to campaign, and can still win. Or
     // this leader has stepped down, and another node was elected.
-    const text = `${event.to} did not become the leader in time: check its status, and retry`;
+    const text = `${event.to} did not become the leader in time: a transfer is safe to repeat`;
     const missed = failure('timeout', text, { outcome: 'unknown' });
     settleAll(pending, event.completed ? DONE : missed);
   }

@@ -58,7 +58,7 @@ export class DifferenceSearch {
     const diverged = new Set(Array.from(sums.found.values(), ({ hash }) => hash)).size > 1;
     const compared = members.map((id) => {
       const hash = sums.found.get(id)?.hash;
-      const away = `it is not connected to ${this.#runtime.id}`;
+      const away = `it is not connected to ${this.#runtime.id}: check the network between them`;
       return hash === undefined ? { id, problem: sums.problems.get(id) ?? away } : { id, hash };
     });
     const named = diverged ? await this.#orNote(this.#named(sums, search)) : {};
@@ -81,7 +81,8 @@ export class DifferenceSearch {
     try {
       return await named;
     } catch (error) {
-      return { differences: [], note: `the entries were not compared: ${messageOf(error)}` };
+      const note = `the entries that differ could not be listed: ${messageOf(error)}`;
+      return { differences: [], note };
     }
   }
 
@@ -152,7 +153,9 @@ export class DifferenceSearch {
   }
 }
 
-const GONE = 'the entries no longer differ, or the difference lies outside of them';
+const GONE =
+  "a second look found no difference in the state machines' data: verify again, and repair if " +
+  'the nodes still differ';
 const NO_TIME = 'no time was left to list the entries that differ: give a longer timeout';
 
 function problemOf(response: StateDetail | undefined): string {

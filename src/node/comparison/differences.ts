@@ -139,7 +139,7 @@ function difference(
   groups: readonly StateGroup[],
 ): StateDifference {
   const at = key === undefined ? '' : `, key ${JSON.stringify(key)}`;
-  const what = kind === 'order' ? `, the order of entries${at && ` from${at.slice(1)} on`}` : at;
+  const what = kind === 'order' ? `, entry order differs${at && ` from${at.slice(1)} on`}` : at;
   const text = `${property}${what}: ${groupsText(groups)}`;
   return { property, ...(key !== undefined && { key }), kind, groups, text };
 }
@@ -175,7 +175,7 @@ function groupsText(groups: readonly Omit<StateGroup, 'value'>[]): string {
   else {
     texts.push(`${listed(largestGroup)} agree`);
     for (const ids of others) {
-      texts.push(ids.length === 1 ? `${ids[0]} differs` : `${listed(ids)} agree on another one`);
+      texts.push(ids.length === 1 ? `${ids[0]} differs` : `${listed(ids)} agree among themselves`);
     }
   }
   if (lacking.length > 0) {

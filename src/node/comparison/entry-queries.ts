@@ -128,9 +128,10 @@ export class EntryQueries {
   /** Captures the state at once, and reads it while commands continue. */
   async #read(question: EntryQuery): Promise<Uint8Array> {
     if (this.#responding === MAX_CONCURRENT)
-      throw new Error(`it is busy with ${MAX_CONCURRENT} other comparisons`);
+      throw new Error(`it is busy with ${MAX_CONCURRENT} other comparisons: verify again later`);
     const entries = this.#stateMachine.entriesToCompare?.();
-    if (entries === undefined) throw new Error('its state machine has no `entriesToCompare`');
+    if (entries === undefined)
+      throw new Error('its state machine has no `entriesToCompare` to give details');
     this.#responding += 1;
     try {
       const collected = collectorFor(question);
@@ -182,6 +183,6 @@ function collectorFor(question: EntryQuery): BucketSums | EntryList {
     case 'list':
       return new EntryList(question.buckets, question.values);
     default:
-      throw new Error(`its release does not support the request ${JSON.stringify(question)}`);
+      throw new Error(`upgrade it to compare its data (request ${JSON.stringify(question)})`);
   }
 }

@@ -25,6 +25,7 @@ import { EntryQueries } from './entry-queries.ts';
  * was down may find many comparison requests in its log.
  */
 const MAX_HASHING = 4;
+const NO_RESPONSE = 'no response in time: check that it runs, or give a longer timeout';
 
 export interface CompareRequest {
   readonly timeoutMs: number;
@@ -225,7 +226,7 @@ export class StateComparisons {
     try {
       hash = await this.#hashAt(index);
     } catch (error) {
-      problem = `its snapshot failed: ${messageOf(error)}`;
+      problem = `its state was not compared: ${messageOf(error)}`;
     }
     if (this.#stopped) return;
     this.#runtime.post(() => {
@@ -239,7 +240,7 @@ export class StateComparisons {
   /** Takes the snapshot at once, and hashes it while commands continue. */
   async #hashAt(index: LogIndex): Promise<string> {
     if (this.#hashing === MAX_HASHING)
-      throw new Error(`it is busy with ${MAX_HASHING} other comparisons`);
+      throw new Error(`it is busy with ${MAX_HASHING} other comparisons: verify again later`);
     const version = machineVersionOf(this.#raft.membershipAt(index));
     const isStopped = (): boolean => this.#stopped;
     const { environment } = this.#runtime;
@@ -271,7 +272,7 @@ export class StateComparisons {
     this.#open.delete(mark);
     comparison.cancelTimers();
     const members = this.#members().map((id): ComparedMember => {
-      const { hash = '', problem = 'no response in time' } = comparison.hashes.get(id) ?? {};
+      const { hash = '', problem = NO_RESPONSE } = comparison.hashes.get(id) ?? {};
       return hash === '' ? { id, problem } : { id, hash };
     });
     const [first] = comparison.hashes.values();

@@ -37,8 +37,8 @@ export class DiskLatency {
   warning(isLeader: boolean): string | undefined {
     const isRecent = this.#runtime.environment.now() - this.#wroteAt <= STALE_MS;
     if (!this.#isSlow || !isRecent) return undefined;
-    const who = isLeader ? 'every write of the cluster waits' : 'a durable write takes';
-    return `slow disk: ${who} ${this.#text()}`;
+    if (!isLeader) return `slow disk: a durable write takes ${this.#text()}`;
+    return `slow disk: every write of the cluster waits ${this.#text()}, because this node leads`;
   }
 
   #text(): string {

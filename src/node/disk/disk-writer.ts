@@ -243,7 +243,7 @@ export class DiskWriter {
     this.#reopenFailures = 0;
     const batch = asReplacement(merge(this.#inFlight));
     if (!this.#isUnchanged(recovered, batch)) {
-      const message = 'another process has written to this store: give each node its own';
+      const message = 'another process has written to this store: give each node its own store';
       this.#handlers.lost(new HoldfastError('data-in-use', message));
       return;
     }

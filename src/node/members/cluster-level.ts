@@ -99,7 +99,7 @@ export class ClusterLevel {
     const { environment, settings } = this.#runtime;
     const level = levelOf(this.#raft.membership);
     if (level > this.#loggedLevel) {
-      const excluded = `releases that support only level ${level - 1} can no longer be members`;
+      const excluded = `releases before ${releaseOf(level)} can no longer be members`;
       environment.log('info', `the cluster is at level ${level}: ${excluded}`);
     }
     this.#loggedLevel = level;
@@ -251,7 +251,7 @@ export class ClusterLevel {
   }
 
   settling(): string {
-    if (this.isUnused()) return 'a new cluster raises its level as soon as it has a leader';
+    if (this.isUnused()) return 'a new cluster upgrades by itself once it has a leader';
     const seconds = Math.ceil(this.#runtime.settings.levelDelayMs / 1000);
     return `the cluster level rises automatically once all members are connected for ${seconds} s`;
   }
@@ -291,5 +291,6 @@ export function holder(members: readonly Known[]): string | undefined {
   const found = members.find(({ identity }) => identity?.holdsLevel === true);
   return found === undefined
     ? undefined
-    : `${found.id} runs with holdLevel (--hold-level): use \`holdfast level --raise\``;
+    : `${found.id} runs with holdLevel (--hold-level), which keeps a rollback possible: to ` +
+        'complete the upgrade, use `holdfast level --raise`';
 }

@@ -93,7 +93,7 @@ export class MachineVersions {
     const text = lacks.join('; ');
     if (text === this.#loggedLacks) return;
     this.#loggedLacks = text;
-    if (text !== '') environment.log('info', text);
+    if (text !== '') environment.log('info', `${text}. Deploy the new code to all nodes`);
   }
 
   #log(active: Versions): void {
@@ -175,7 +175,7 @@ export class MachineVersions {
   /** The migration that is running, as a phrase to follow this node's name. */
   get work(): string | undefined {
     for (const [name, { version, error }] of this.#machine.machines?.migrations ?? []) {
-      if (error === undefined) return `migrating state machine ${name} to version ${version}`;
+      if (error === undefined) return `is migrating state machine ${name} to version ${version}`;
     }
     return undefined;
   }
@@ -204,7 +204,9 @@ export class MachineVersions {
 
 function statusOf({ error }: { readonly error?: string }) {
   if (error === undefined) return { waitsFor: 'its migration is running, and calls wait for it' };
-  const waitsFor = `its migration failed: ${error}. It runs again once every node was restarted`;
+  const waitsFor =
+    `its migration failed: ${error}. The old version stays active. Deploy a corrected migration: ` +
+    'it runs again once every node was restarted';
   return { waitsFor, migrationFailed: true } as const;
 }
 

@@ -21,6 +21,7 @@ import { settleWaiter, failure } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
+const CANNOT_REINSTALL = 'cannot be reinstalled (erased and resynced) now';
 /** Manual changes that are rejected with an autopilot, which would undo them. */
 const MANUAL_CHANGES: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
 
@@ -140,14 +141,15 @@ export class MemberChanges implements LeaderService {
     const { role, membership } = this.#raft;
     if (role !== 'leader' || !membership.voters.includes(id)) return;
     const reject = (why: string): never => {
-      throw new HoldfastError('membership-refused', `${id} cannot be reinstalled now: ${why}`);
+      throw new HoldfastError('membership-refused', `${id} ${CANNOT_REINSTALL}: ${why}`);
     };
     if (id === this.#raft.status().id) reject('it is the leader; transfer leadership first');
     this.#checkNoneCatchingUp(id);
     const others = membership.voters.filter((voter) => voter !== id);
     const alive = this.#alive(others);
     const missing = others.filter((voter) => !alive.includes(voter));
-    if (missing.length > 0) reject(`${missing.join(', ')} cannot be reached`);
+    if (missing.length === 0) return;
+    reject(`${missing.join(', ')} cannot be reached; bring all other voters back first`);
   }
 
   /**
@@ -161,7 +163,7 @@ export class MemberChanges implements LeaderService {
     const other = promotable.find((one) => one !== id);
     if (other === undefined) return;
     const why = `${other} is being reinstalled: wait until it has rejoined`;
-    throw new HoldfastError('membership-refused', `${id} cannot be reinstalled now: ${why}`);
+    throw new HoldfastError('membership-refused', `${id} ${CANNOT_REINSTALL}: ${why}`);
   }
 
   #rejected(
@@ -186,7 +188,8 @@ export class MemberChanges implements LeaderService {
         return reject('the learner has not caught up with the log yet: try again later');
       case 'invalid':
         return reject(
-          'the change is not a valid membership: compare it with `holdfast member list`',
+          'the change is not a valid membership: a learner must have started and connected ' +
+            'before it is promoted. See `holdfast member list`',
         );
       default:
         return unreachable(reason);
@@ -211,7 +214,7 @@ export class MemberChanges implements LeaderService {
   #entered(change: PendingChange, entry: Entry): void {
     change.entered = change.term === entry.term;
     if (change.entered) return;
-    const text = 'leadership was lost before the change committed: try again';
+    const text = 'leadership was lost before the change committed, so it was not applied: retry';
     this.#settle(change, failure('not-leader', text));
   }
 
@@ -300,7 +303,7 @@ function targetOfGivingUp(
   const { voters, learners, promotable, members } = membership;
   const { address } = members[id]!;
   if (!learners.includes(id)) {
-    const text = `${id} is a voter: demote it to a learner before its store is discarded`;
+    const text = `${id} is a voter, and only a learner's data may be erased. It was kept: retry`;
     throw new HoldfastError('membership-refused', text);
   }
   const given = { address, storeId: abandonedStoreId(storeId) };

@@ -30,7 +30,7 @@ const REASONS: Readonly<Record<OutdatedBy, string>> = {
   'corrupt-data':
     'this store is an older copy, put back in place of newer data: it lacks writes that it had ' +
     'acknowledged',
-  'wrong-cluster': 'this store belongs to a cluster that a restore from a backup has replaced',
+  'wrong-cluster': 'this store belongs to an old cluster, which a restored backup has replaced',
 };
 
 export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<void> {
@@ -47,9 +47,9 @@ export function checkNotOutdated({ votedFor }: Metadata): void {
   for (const by of Object.keys(MARKS) as OutdatedBy[]) {
     if (votedFor !== MARKS[by]) continue;
     const remedy =
-      'Delete it, and start the node with an empty store and either all members in --peers, or ' +
-      '--join: it then resyncs from the leader. If it may have writes that the cluster lacks, ' +
-      'first save it with `backupStore` or `holdfast recover`';
+      'Move this store aside, and start the node with an empty store and either all members in ' +
+      '--peers, or --join: it then resyncs from the leader. If you need the old data, ' +
+      '`backupStore` or `holdfast recover` makes a backup of it';
     throw new HoldfastError('corrupt-data', `${REASONS[by]}. ${remedy}`);
   }
 }

@@ -105,10 +105,9 @@ export class PeerAdmission {
    * the store was empty then.
    */
   #cloned({ id }: PeerIdentity, membership: Membership | undefined): string {
-    const text = `${id} and ${this.#options.id} run on copies of one store`;
-    if (membership === undefined && this.#options.peers.has(id)) {
-      this.#hooks.disagreement(`${text}: delete the data directory of one of them`);
-    }
+    const remedy = 'delete the data directory of the node that got the copy; keep the original';
+    const text = `${id} and ${this.#options.id} run on copies of one store: ${remedy}`;
+    if (membership === undefined && this.#options.peers.has(id)) this.#hooks.disagreement(text);
     return text;
   }
 
@@ -143,7 +142,8 @@ export class PeerAdmission {
     // Fail the start only if the peer runs at its address in the peer list. Otherwise the bootstrap
     // can continue.
     if (this.#options.peers.get(peer.id) === peer.address) {
-      this.#hooks.disagreement(`${text}: stop that cluster, or restore on ${peer.id} too`);
+      const remedy = `if the backup is to replace that cluster, stop it, and restore on ${peer.id}`;
+      this.#hooks.disagreement(`${text}: ${remedy} too. Otherwise correct the peer list`);
     }
     return `wrong cluster: ${text}`;
   }
@@ -154,9 +154,9 @@ export class PeerAdmission {
     const own = this.#options.id;
     const text =
       `${own} is set to bootstrap a cluster from a restored backup, but ${id} belongs to ` +
-      `${clusterId}, which was restored from the same backup before`;
+      `the cluster ${clusterId}, which was restored from the same backup before`;
     if (this.#options.peers.get(id) === address) {
-      const remedy = `stop that cluster, or start ${own} with an empty store to join it`;
+      const remedy = `to keep its writes, start ${own} with an empty store; else stop that cluster`;
       this.#hooks.disagreement(`${text}: ${remedy}`);
     }
     return `wrong cluster: ${text}`;

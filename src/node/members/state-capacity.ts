@@ -163,4 +163,4 @@ function inMib(bytes: number): string {
 }
 
 const REMEDY =
-  'delete keys, or start the node with more memory (--max-old-space-size) or another maxStateBytes';
+  'delete keys, or give that node more memory (--max-old-space-size) or another maxStateBytes';

@@ -39,18 +39,20 @@ export function unavailableResult(
   if (leader !== undefined && reachable >= needed) {
     const slow = `${leader} leads, and a quorum is connected: check the nodes' load and disks`;
     const why = work === undefined ? slow : `${id} ${work}`;
-    const text = `the request timed out; ${why}`;
+    const doubt = outcome === 'unknown' ? ', but may still be applied' : '';
+    const text = `the request timed out${doubt}; ${why}`;
     return failure('timeout', text, { outcome, leader });
   }
   const fault = leader === undefined ? ownMembership.fault : undefined;
   if (fault !== undefined) return failure(fault.code, fault.reason, { outcome });
-  const joint = outgoing.length > 0 ? ', and a majority of the voters before the change' : '';
+  const joint =
+    outgoing.length > 0 ? ', and during this membership change a majority of the old voters' : '';
   const emptied = voters.filter((voter) => peers.hasLostStore(voter));
   const lost =
     emptied.length === 0
       ? ''
-      : `. ${emptied.join(' and ')} came back with an empty disk and cannot vote: start ` +
-        'the missing nodes, or restore a backup if a majority has lost its disks';
+      : `. ${emptied.join(' and ')} came back with an empty disk and cannot vote: the other ` +
+        'voters must run; restore a backup if a majority has lost its disks';
   const text =
     `no quorum: ${id} reaches ${reachable} of ${voters.length} voters and knows ` +
     `${leader === undefined ? 'no leader' : `the leader ${leader}`}; a quorum needs ` +

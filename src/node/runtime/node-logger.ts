@@ -27,7 +27,7 @@ const HALF_CHARS = 512 * 1024;
 const LINE_CHARS = 64;
 
 const HOW_TO_SILENCE =
-  'holdfast: the option `log` of Holdfast.start redirects or silences these lines';
+  'holdfast: the option `log` of Holdfast.start can redirect or silence log lines like that one';
 let hasPrinted = false;
 
 export class NodeLogger {
@@ -57,7 +57,7 @@ export class NodeLogger {
       throw new HoldfastError('invalid-argument', 'logLevel must be debug, info, warn or error');
     }
     if (this.#options.environment !== undefined) {
-      const rule = 'this node was started with an `environment`, which decides what is logged';
+      const rule = 'this node logs through its option `environment`: set `logsDebug` there';
       throw new HoldfastError('invalid-argument', `logLevel: ${rule}`);
     }
     this.#level = level;

@@ -147,7 +147,7 @@ export class SnapshotSender {
     transfer.reading = false;
     const text =
       `snapshot chunk for ${transfer.to} cannot be read: ${messageOf(error)}` +
-      "; check this node's disk";
+      ". The transfer is retried; if this repeats, check this node's disk";
     this.#runtime.environment.log('warn', text);
     // Drop the reader: it is invalid if the store was reopened.
     this.#closeReader(transfer);

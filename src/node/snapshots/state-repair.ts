@@ -65,7 +65,7 @@ export class StateRepair {
     if (divergedAt !== undefined)
       return `has a state machine that diverged at log index ${divergedAt}`;
     const isComparing = this.#runtime.environment.now() < this.#comparesUntil;
-    return isComparing ? "is comparing its state machines with the leader's" : undefined;
+    return isComparing ? "is briefly checking its state machines against the leader's" : undefined;
   }
 
   /**

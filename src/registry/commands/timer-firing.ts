@@ -104,6 +104,11 @@ function noteRun(state: RegistryState, run: DueTimer): void {
   state.commit();
 }
 
+/** Only logged, and never stored. */
+const NO_SPACE =
+  'there is no space for a dead letter (the record of a failed timer): delete old ones with ' +
+  '`holdfast machine discard`, or raise maxMachineTimers or the memory limit';
+
 function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: RegistryError): void {
   const { store, machines } = state;
   const { machine, header } = timer;
@@ -115,7 +120,7 @@ function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: Re
     // Only the error code is stored, because a full state has no memory for messages.
     const postponed = { ...timer, header: { ...header, attempts, error: code } };
     putDated(state, postponed, state.leaderClock + pauseMs);
-    const why = TEMPORARY.has(code) ? message : `${message}; there is no space for a dead letter`;
+    const why = TEMPORARY.has(code) ? message : `${message}; ${NO_SPACE}`;
     machines.observer?.timerPostponed(machine, why);
   }
   state.commit();

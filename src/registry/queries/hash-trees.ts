@@ -49,12 +49,12 @@ function faultOf(query: TreeQuery): string | undefined {
           : `at level 0 of a hash tree the bucket must be 0, not ${bucket}`;
       if (level > 1) return `the level of a hash tree bucket must be 0 or 1, not ${level}`;
       if (path.length >= WHOLE_PATH)
-        return 'a sub-prefix has only keys below it: list its keys instead';
+        return 'a path of two parts has only keys below it: call `hashTree.keyHashes` instead';
       return faultOfBucket(bucket);
     }
     case 'treeKeys':
       if (query.path.length < WHOLE_PATH)
-        return 'listing keys needs a path with a prefix and a sub-prefix';
+        return 'listing keys needs a path of two parts: [prefix, sub-prefix]';
       return faultOfBucket(query.segment);
     default:
       return unreachable(query);

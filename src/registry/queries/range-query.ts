@@ -41,7 +41,7 @@ export function* runRangeQuery(
   }
   return registryError(
     'too-large',
-    `a sorted range may visit ${MAX_QUERY_SCANNED} keys at most (64 bytes of sorted values count ` +
-      'as one more): narrow it, or read it in key order',
+    `a sorted range may visit ${MAX_QUERY_SCANNED} keys at most (every 64 bytes of sorted ` +
+      'values count as another key): narrow it, or read it in key order',
   );
 }

@@ -180,9 +180,9 @@ function pointOf(state: TreeState, side: TreeSide): Extract<TreeState, { type: '
 
 function notComparable(reason: Exclude<TreeState['type'], 'ready'>, side: TreeSide): Error {
   const what = {
-    not_built: 'is not built: lock or update the trees',
+    not_built: 'is not built: build the trees with `hashTree.lock`',
     ongoing_update: 'is being built or rehashed: try again',
-    not_locked: 'is not locked, so its keys cannot be listed: lock the trees first',
+    not_locked: 'is not locked, so its keys cannot be listed: call `hashTree.lock` first',
   };
   return new TreeNotComparable(reason, side, `the ${side} hash tree ${what[reason]}`);
 }
