@@ -128,7 +128,7 @@ export class HoldfastError extends Error {
 /** The remedy for a node whose stored data is damaged. */
 export const REPLACE_STORE: string =
   "If a majority of the voters is healthy, move this node's data aside, and start it with an " +
-  'empty store and all members as its peers (a replica that uses discovery needs no peers). It ' +
+  'empty store and all members in `peers` (no peers if it uses `discover`). It ' +
   'resyncs, and need not be removed first. Otherwise see docs/operators/runbooks/lost-nodes.md';
 
 /** Returns the `internal` error for something that only a bug can cause. */

@@ -22,7 +22,11 @@ export function optionNames<Options extends object>(
  */
 export function checkKnownOptions(what: string, options: unknown, known: OptionNames): void {
   if (typeof options !== 'object' || options === null) {
-    throw new HoldfastError('invalid-argument', `${what} takes an object of options`);
+    const rule = `takes an object of options, such as { ${[...known].slice(0, 3).join(', ')} }`;
+    throw new HoldfastError(
+      'invalid-argument',
+      `${what === 'options' ? 'the call' : what} ${rule}`,
+    );
   }
   // Runs in every call, so nothing is allocated unless a name is wrong.
   for (const name in options) {

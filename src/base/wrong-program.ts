@@ -10,9 +10,9 @@ export class WrongProgramError extends HoldfastError {
 
   constructor(lack: string) {
     const remedy =
-      'Start the node with the program of the other nodes. If they have dropped the state ' +
-      'machine since, start the node once more with the program that it ran last. ' +
-      'Its data is unchanged';
+      'Start the node with the same state machine code as the other nodes (`machines`, or ' +
+      '--machines). If they have dropped the state machine since, start the node once more with ' +
+      'the code that it ran last, so that it catches up. Its data is unchanged';
     super('wrong-version', `${lack}. ${remedy}`);
     this.lack = lack;
   }

@@ -42,8 +42,8 @@ export async function nodeStatuses(target: ConnectOptions): Promise<readonly End
   if (spare === undefined) return statuses;
   const endpoints = membersIn(statuses).map(({ endpoint }) => endpoint);
   if (endpoints.length > 0) return await statusOf({ ...target, endpoints });
-  const text = `${spare.id} is a replica that holds no data: ${spare.unhealthy}`;
-  throw rejected('no-leader', `${text}; try again, or give a voter with --endpoints`);
+  const text = `${spare.id} is a spare, which holds no data until it is needed: ${spare.unhealthy}`;
+  throw rejected('no-leader', `${text}; try again, or give another node with --endpoints`);
 }
 
 /**

@@ -76,9 +76,9 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
     'start the missing nodes, or wait until all have started; `holdfast status` shows them',
   'no-leader': 'wait for the election, or check `holdfast status`',
   'connection-lost': 'check the endpoints, and that the nodes run',
-  'wrong-certificate': 'give --tls-ca, and --tls-cert with --tls-key if the cluster requires them',
+  'wrong-certificate': "--tls-ca gives the cluster's CA, --tls-cert and --tls-key your certificate",
   locked:
-    'wait with `holdfast lock NAME --wait 10s`; ' +
+    'to wait for it, use `holdfast lock NAME --wait 10s`; ' +
     'to change the key as the holder, add --session to `put`, `delete` or `txn`',
   'lock-conflict': '`holdfast locks` shows in which mode it is held',
   'no-such-table': 'open it with `holdfast table open`',
@@ -147,7 +147,7 @@ function wordsOf(error: unknown): string {
     return named ? `${error.code}: ${error.message}` : error.message;
   }
   if (!(error instanceof HoldfastError)) return messageOf(error);
-  const parts = [`${error.code}: ${error.message}`];
+  const parts = [`${error.code}: ${error.message.replace('raise `timeout`', 'raise --timeout')}`];
   if (error.outcome === 'unknown') {
     parts.push('the write may have been applied, or may still be: retry only if it is idempotent');
   }

@@ -55,10 +55,12 @@ export class CommandGuard {
     // A module that NODE_OPTIONS preloads runs in the guard, too. It may print, or fail.
     let printed = '';
     for await (const chunk of guard.stdout) if ((printed += chunk).includes(GUARD_READY)) break;
-    if (!printed.includes(GUARD_READY)) throw new ExitError(EXIT.rejected, `${ENDED}: ${ADVICE}`);
+    if (!printed.includes(GUARD_READY))
+      throw new ExitError(EXIT.rejected, `${ENDED}, so nothing was locked or run: ${ADVICE}`);
     guard.once('exit', (code) => {
       if (code === 0 || guard.killed) return;
-      process.stderr.write(`warning: ${ENDED}, so the command can outlive holdfast: ${ADVICE}\n`);
+      const risk = 'the lock is kept, but if holdfast is killed, the command runs on without it';
+      process.stderr.write(`warning: ${ENDED}; ${risk}: ${ADVICE}\n`);
     });
     guard.unref();
     const made = new CommandGuard(guard, session, openedAt);

@@ -167,7 +167,10 @@ test('[CLI-28] without a quorum a read times out with no-quorum, and says so', a
   const impatient = ['import', '-', ...endpoints, '--timeout', '3s', '--wait', '1s'];
   const stopped = await startCli(impatient, lines).result;
   assert.equal(stopped.code, 1, stopped.stderr);
-  assert.match(stopped.stderr, /the import stopped: run it again; first: no-quorum/);
+  assert.match(
+    stopped.stderr,
+    /the import stopped: correct the cause and run it again, [a-z ]+; first error: no-quorum/,
+  );
   const local = await runCli(readLocally);
   assert.equal(local.stdout, 'v\n', local.stderr);
 });

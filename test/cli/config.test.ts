@@ -157,7 +157,7 @@ test('[REPLICA-50] the settings of a replica come from flags, variables and the 
   await rejected(/--voters: it must be 1, 3, 5 or 7/, [...right, '--voters', '4']);
   await rejected(/--hand-over: it must be 0 or a duration/, [...right, '--hand-over', 'soon']);
   await rejected(/--discover and --id exclude each other/, [...right, '--id', 'a']);
-  await rejected(/--zone: zone is for replicas/, [...OWN, '--zone', 'x']);
+  await rejected(/--zone: zone applies only with --discover/, [...OWN, '--zone', 'x']);
 });
 
 test('[CONF-4] the example of the manual works as it stands', async () => {

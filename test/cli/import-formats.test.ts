@@ -98,14 +98,14 @@ test('[CLI-171] import reads tables with a header, and what stands around them',
   await reads('key, value\na, 1\nb, "x, y"\n', { a: '1', b: 'x, y' });
   await reads('sep=;\na;1\n', { a: '1' });
   await reads('a,1\nb,"x, y"\n', { a: '1', b: 'x, y' });
-  await assert.rejects(read('a;1,5\nb;2,5\n'), /begin with the line key,value or key;value/);
+  await assert.rejects(read('a;1,5\nb;2,5\n'), /add the header line "key,value" or "key;value"/);
   const { pairs, faults } = await read('key,value\na,1,2\n,3\nb,2\nc\nd,"open\ne,5\n');
   assert.deepEqual(pairs, { b: '2' });
   assert.deepEqual(faults, [
     '2: 3 cells in a table of 2 columns: quote values that contain the separator',
     '3: the key is empty',
     '5: no value after the key: add one, or remove the line',
-    '6: a quote is not closed, so that the rest of the input belongs to this cell',
+    '6: a quote is not closed, so no row from here on was imported: close it',
   ]);
 });
 
@@ -235,7 +235,7 @@ test('[CLI-501] files that are no text are rejected as a whole, with a remedy', 
   const lines = 'a\tb\n'.repeat(20);
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [gzipSync(lines), /compressed.*gunzip -c/],
-    [Buffer.from(`PK\x03\x04${lines}`), /workbook.*save the sheet as CSV/],
+    [Buffer.from(`PK\x03\x04${lines}`), /workbook.*save a workbook as CSV/],
     [Buffer.from(`HFBACKUP${lines}`), /backup.*snapshot restore/],
     [
       Buffer.from(`${'\0'.repeat(16)}\xed\xda\x0c\xed${lines}`, 'latin1'),

@@ -74,8 +74,9 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const asked = await startCli(['machine', 'drop', 'orders', ...endpoints]).result;
   assert.match(
     asked.stderr,
-    /^Machine orders will be deleted permanently: 32 bytes of state, 1 timer, 1 waiting effect\.\n/,
+    /^Machine orders will be deleted permanently: 32 bytes of state, 1 timer, 1 pending side /,
   );
+  assert.match(asked.stderr, /, 1 pending side effect\.\n/);
   assert.match(asked.stderr, /orders was not dropped; pass --yes to skip the confirmation/);
   assert.equal(asked.code, 1);
   const dropped = await machine('drop', 'orders', '--yes');
@@ -94,7 +95,7 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const late = await machine('drop', 'queue', '--yes', '--timeout', '2s');
   assert.match(
     late.stderr,
-    / member-missing: c does not respond .*: start it with the code of queue until/,
+    / member-missing: c does not respond .* may need the code of queue to start; the drop is done/,
   );
   assert.deepEqual([late.stdout, late.code], ['OK\n', 4]);
 });

@@ -66,7 +66,7 @@ test('[CLI-151] a node whose certificate does not name it joins with a token onl
 
 test('[CLI-151] options that exclude each other are bad usage', async () => {
   const wrong: readonly (readonly [args: readonly string[], rule: RegExp])[] = [
-    [['--token', 'x'], /--peer-certificates and --token require --tls-ca/],
+    [['--token', 'x'], /--token requires --tls-ca/],
     [['--token', 'x', ...tls('a')], /joinToken is incomplete/],
     [['--client-certificates', 'optional'], /--client-certificates requires --tls-ca/],
     [['--peer-certificates', 'all', ...tls('a')], /must be id, address or any, not 'all'/],

@@ -230,6 +230,6 @@ test('[CLI-130] recover says what to do with the store of an embedded node', asy
   const lacking = await runCli(['recover', '--data', join(directory, 'like-serve')]);
   assert.match(
     lacking.stderr,
-    /uses machine sum, version 1; .*: give --machines a file that exports/,
+    /uses machine sum, version 1; .*: give --machines the file that exports/,
   );
 });

@@ -65,7 +65,7 @@ async function commandsAtSpare(service: Service): Promise<void> {
   await at('snapshot', 'save', join(folder, 'local'), '--local');
   assert.equal((await at('log-level')).match(/\tinfo$/gm)?.length, 4);
   const level = await runCli(['log-level', '--node', spare!.id, '--endpoints', spare!.address]);
-  assert.match(level.stderr, /is a replica that holds no data/);
+  assert.match(level.stderr, /is a spare, which holds no data/);
 }
 
 async function pagesAndProbes(service: Service): Promise<void> {

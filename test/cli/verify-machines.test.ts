@@ -57,7 +57,7 @@ test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it
   assert.match(found.stdout, /\n\ta, b\t\{"amount":500,"due":1001\}\n\tc\t.*"due":1002\}\n/);
   assert.match(
     found.stderr,
-    /diverged: c differ from the majority: the `apply` of a state machine uses/,
+    /diverged: c differs from the majority: the `apply` of a state machine uses/,
   );
 
   assert.match(found.stderr, /Correct that, then run `holdfast verify --repair`/);
@@ -92,12 +92,12 @@ test('[SM-855] [CLI-68] the operator overrules a wrong leader', async () => {
   await cluster.order(10);
   for (const id of 'bc') await cluster.messageOf(id);
   const found = await verify(cluster);
-  assert.match(found.stdout, /^b does not serve machine orders$/m);
+  assert.match(found.stdout, /^b rejects calls to orders: that state machine has diverged there;/m);
   assert.match(found.stderr, FROM);
   const unnamed = await verify(cluster, '--repair');
   assert.match(
     unnamed.stderr,
-    /different results from state machine orders than b, c .*nothing was changed/,
+    /state machine orders on b, c did not reproduce the results .*nothing was changed/,
   );
   assert.match(unnamed.stderr, FROM);
   assert.deepEqual([unnamed.code, await cluster.node('a').machine(right).query()], [1, [12]]);

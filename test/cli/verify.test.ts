@@ -54,7 +54,7 @@ test('[CLI-61] [CLI-63] a diverged node is named with its keys, exit 1, and repa
   await cluster.restart('b');
   const found = await verify(cluster);
   assert.equal(found.code, 1);
-  assert.match(found.stderr, /diverged: b differ from the majority/);
+  assert.match(found.stderr, /diverged: b differs from the majority/);
   const lines = found.stdout
     .split('\n')
     .filter((line) => line.startsWith('b\t'))
@@ -75,7 +75,7 @@ test('[CLI-61] [CLI-63] a diverged node is named with its keys, exit 1, and repa
   assert.equal(repaired.code, 0, repaired.stderr);
   assert.match(
     repaired.stdout,
-    /b: quarantined\nb: resynced from the leader\ncompared at log index/,
+    /b: quarantined\nb: resynced from the leader, and back in service\ncompared at log index/,
   );
   assert.match(repaired.stdout, /all 3 replicas are equal\n$/);
   assert.equal(cluster.node('b').status().unhealthy, undefined);

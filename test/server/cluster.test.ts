@@ -229,7 +229,11 @@ const BAD_OPTIONS: readonly (readonly [what: string, options: object, rule: RegE
     /peers cannot connect to 0.0.0.0:7400/,
   ],
   ['an unknown setting', { settings: { tick: 5 } }, /settings: .*tick/],
-  ['a setting of 0', { settings: { tickMs: 0 } }, /settings.tickMs: tickMs is a number above 0/],
+  [
+    'a setting of 0',
+    { settings: { tickMs: 0 } },
+    /settings.tickMs: tickMs must be a number above 0/,
+  ],
   ['rare heartbeats', { settings: { heartbeatMs: 300 } }, /at least twice heartbeatMs \(300\)/],
   ['values larger than commands', { limits: { maxValueBytes: 1e9 } }, /is too small for a value/],
   ['a limit of 0', { limits: { maxKeyBytes: 0 } }, /limits.maxKeyBytes must be/],

@@ -57,7 +57,7 @@ function showSessions(sessions: readonly SessionDetails[]): void {
   const rows = sessions.map(({ id, client, label, keys }) => {
     return [id, client?.name, client?.host, client?.pid || undefined, label, keys];
   });
-  const intro = 'These clients have not logged in. Their sessions will end, with locks and keys:';
+  const intro = 'These clients have not logged in, and lose sessions, locks and ephemeral keys:';
   const lines = table(['id', 'client', 'host', 'pid', 'label', 'keys'], rows);
   process.stderr.write(`${intro}\n${lines}\n`);
 }
@@ -119,7 +119,7 @@ function addStatus(parent: Command): void {
         const warning = (await nodeWarning(context)) ?? null;
         if (context.options.format === 'json') return printJson({ isOpen, guestRoles, warning });
         const left =
-          guestRoles.length === 0 ? 'nothing' : `what the role ${guestRoles.join(', ')} permits`;
+          guestRoles.length === 0 ? 'nothing' : `what these roles permit: ${guestRoles.join(', ')}`;
         printLine(
           isOpen
             ? 'authentication is disabled: every client has all permissions'

@@ -98,7 +98,9 @@ async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<
   const remedy = await copyWhileOpen(old, next);
   if (remedy === undefined) return;
   const text = `'${shown}' holds a ${old.kind} and a ${next.kind} store with different data`;
-  throw new HoldfastError('data-directory', `${text}: ${remedy}`);
+  const files = [old, next].map(({ kind }) => `${kind}: ${STORE_NAMES[kind as DurableKind]}*`);
+  const how = `To keep one store, move the other out of the directory (${files.join(', ')})`;
+  throw new HoldfastError('data-directory', `${text}: ${remedy}. ${how}`);
 }
 
 /**
@@ -125,6 +127,10 @@ async function copyStore(
       renameSync(join(temporary, STORE_NAMES[to]), join(data, STORE_NAMES[to]));
       syncDirectory(data);
     });
+  } catch (error) {
+    if (error instanceof HoldfastError && error.code === 'corrupt-data')
+      error.message += `. The directory keeps its ${old.kind} store, and the copy was removed`;
+    throw error;
   } finally {
     await removeRemains(data);
   }

@@ -73,7 +73,7 @@ ${examples(
       checkNoneMissing(
         incomplete.map(
           ({ id, endpoint, problem }) =>
-            `${id || endpoint}: ${problem} (the archive is incomplete)`,
+            `${id || endpoint}: ${problem} (the archive was written, but is incomplete)`,
         ),
       );
     });

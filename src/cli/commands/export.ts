@@ -11,7 +11,8 @@ import { writeOut } from '../output.ts';
 
 const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv', 'spreadsheet'];
 
-const OMITTED = '; for jobs, maps, tables, state machines and users, use `holdfast snapshot save`';
+const OMITTED =
+  ' exported, but no jobs, maps, tables, state machines or users: `holdfast snapshot save` has all';
 
 /** At cluster level 1, keys of this form are lock queue entries, which `import` cannot put. */
 const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;

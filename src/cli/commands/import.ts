@@ -114,8 +114,8 @@ function finishImport(
   }
   if (totals.firstError === undefined) return;
   const code = totals.failed === 0 ? EXIT.usage : exitCodeOf(totals.firstError);
-  const extent = totals.stopped
-    ? 'the import stopped: run it again'
-    : 'not everything was imported: correct the cause and run the import again';
-  throw new ExitError(code, `${extent}; first: ${errorLine(totals.firstError)}`);
+  const share = totals.acknowledged + totals.failed === 0 ? 'nothing' : 'not everything';
+  const extent = totals.stopped ? 'the import stopped' : `${share} was imported`;
+  const remedy = 'correct the cause and run it again, which puts all records anew';
+  throw new ExitError(code, `${extent}: ${remedy}; first error: ${errorLine(totals.firstError)}`);
 }

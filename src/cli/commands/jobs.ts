@@ -63,18 +63,20 @@ const HELP = {
     'retried',
     'run dead or waiting jobs now, with their attempts reset',
     'it is running, does not exist, or another job has its key',
+    'Only one job with the same `key` option can wait or run at a time',
   ],
   discard: [
     'discarded',
     'delete dead or waiting jobs, or a dormant schedule by its name',
     'it is running, does not exist, or is a schedule that a process declares',
+    'To discard a schedule, first remove it from the code of all running workers',
   ],
 } as const;
 
 type AllFlags = { readonly all?: string; readonly state: 'dead' | 'waiting' };
 
 function addSettlement(jobs: Command, action: keyof typeof HELP): void {
-  const [done, description, reasons] = HELP[action];
+  const [done, description, reasons, hint] = HELP[action];
   jobs
     .command(`${action} [ids...]`)
     .description(description)
@@ -107,9 +109,9 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
         }
         const count = ids.length - left.length;
         printResult(options.format, { [done]: count, left }, `${count} ${done}`);
-        const more = left.length > 1 ? ` and ${left.length - 1} more` : '';
+        const more = left.length > 1 ? ` (nor ${left.length - 1} more)` : '';
         if (left.length === 0) return;
-        const remedy = 'See its state with `holdfast jobs list`';
+        const remedy = `See its state with \`holdfast jobs list\`. ${hint}`;
         throw rejected('not-found', `could not ${action} ${left[0]}${more}: ${reasons}. ${remedy}`);
       };
       await withClient(command, settle, { exactlyOnce: true });
@@ -126,7 +128,7 @@ function addRun(jobs: Command): void {
         const result = await client.jobs.runNow(name);
         printResult(options.format, result, result.id);
         if (!result.added)
-          process.stderr.write('No run was added: the previous run is unfinished.\n');
+          process.stderr.write('No run was added: the printed id is that of an unfinished run.\n');
       };
       await withClient(command, run, { exactlyOnce: true });
     });

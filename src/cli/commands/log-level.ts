@@ -54,8 +54,9 @@ function chosen(statuses: readonly EndpointStatus[], id: string | undefined): re
   const spares = statuses.filter(isSpare).map(({ status }) => status?.id);
   const nodes = nodesIn(statuses).filter((one) => !spares.includes(one.id));
   if (spares.includes(id) || nodes.length === 0) {
-    const remedy = 'it cannot authenticate clients, so set its log level in its configuration';
-    throw rejected('failed', `${id ?? spares[0]} is a replica that holds no data: ${remedy}`);
+    const remedy = 'to change its log level, restart it with --log-level (`logLevel`)';
+    const text = 'is a spare, which holds no data, so it cannot check your permissions';
+    throw rejected('failed', `${id ?? spares[0]} ${text}: ${remedy}`);
   }
   const found = nodes.filter((one) => id === undefined || one.id === id);
   if (found.length > 0) return found;

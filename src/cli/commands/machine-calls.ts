@@ -29,7 +29,8 @@ async function jsonArgument(what: string, argument: string): Promise<unknown> {
     });
   } catch (error) {
     const example = 'quote it for the shell, such as \'{"seat":"12A"}\' or \'"text"\'';
-    throw usageError(`the ${what} is not valid JSON (${messageOf(error)}): ${example}`);
+    const remedy = error instanceof SyntaxError ? example : 'use a smaller value, or a string';
+    throw usageError(`the ${what} is not valid JSON (${messageOf(error)}): ${remedy}`);
   }
 }
 

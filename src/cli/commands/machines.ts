@@ -111,7 +111,7 @@ async function agreesToLose(target: ConnectOptions, name: string): Promise<boole
   const held = [
     counted(bytes, 'byte of state', 'bytes of state'),
     counted(timers, 'timer', 'timers'),
-    counted(effects, 'waiting effect', 'waiting effects'),
+    counted(effects, 'pending side effect', 'pending side effects'),
   ];
   process.stderr.write(
     `Machine ${name} will be deleted permanently: ${held.join(', ')}.\nIts name cannot be ` +
@@ -135,13 +135,10 @@ async function membersNeedingCode(
   const statuses = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
   return statuses.flatMap(({ status, error }, i) => {
     const { id } = members[i]!;
-    const end = 'until its log says that it can start without that state machine';
     if (status === undefined)
-      return [`${id} does not respond (${error}): start it with the code of ${name} ${end}`];
+      return [`${id} does not respond (${error}), and may need the code of ${name} to start`];
     const dropped = status.droppedMachines?.find((one) => one.name === name);
-    return dropped?.isNeeded === false
-      ? []
-      : [`${id} has not saved its state yet: keep the code of ${name} there ${end}`];
+    return dropped?.isNeeded === false ? [] : [`${id} still needs the code of ${name} to restart`];
   });
 }
 
@@ -152,7 +149,9 @@ async function waitForMembers(target: ConnectOptions, name: string, waitMs: numb
     await sleep(ASK_AGAIN_MS);
     left = await membersNeedingCode(target, name);
   }
-  checkNoneMissing(left);
+  const until = 'until its log says that it can start without that state machine';
+  const remedy = `the drop is done, but keep that code on such a node ${until}`;
+  if (left.length > 0) checkNoneMissing([...left, remedy]);
 }
 
 function addDrop(machine: Command): void {

@@ -108,8 +108,9 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
     printLine(`${data} now holds a new cluster, from revision ${survivor.revision}`);
     printLine(`the old directory is ${kept}`);
     if (flags.peers === undefined) {
-      printLine(`next, start ${survivor.node} without --peers, and let the others join it`);
-      printLine('then add --peers: without it, a node that loses its disk starts a second cluster');
+      printLine(`next, start ${survivor.node} without --peers`);
+      printLine('add each other node with `holdfast member add`, and start it empty, with --join');
+      printLine('then give all nodes --peers, or one that loses its disk starts a second cluster');
     }
   }
 }
@@ -118,7 +119,7 @@ async function recoverRunning(flags: RecoverFlags, command: Command): Promise<vo
   const { options, target } = await clientTarget(command);
   if (!options.discover && command.getOptionValueSourceWithGlobals('endpoints') !== 'cli') {
     const choice =
-      '--data for the directories of stopped nodes, or --discover for running replicas';
+      '--data for the directories of stopped nodes, or --discover for running nodes that use it';
     throw usageError(`recover needs ${choice}`);
   }
   const { recoverReplicas } = await import('../recover-replicas.ts');
@@ -181,7 +182,7 @@ function existing(data: string): string {
   if (!existsSync(data)) throw new HoldfastError('data-directory', `'${data}' does not exist`);
   if (storeKindsIn(data).length > 0) return resolve(data);
   const remedy =
-    'check --data, or back up an embedded node by calling `backupStore` in its program';
+    "give --data one node's own directory. Rescue an embedded node by calling `backupStore` in it";
   const text = `'${data}' is not a data directory of \`holdfast serve\`: ${remedy}`;
   throw new HoldfastError('data-directory', `${text}; see docs/operators/runbooks/lost-nodes.md`);
 }
@@ -205,7 +206,7 @@ async function rescue(flags: RecoverFlags, data: string, suffix = ''): Promise<S
   }).catch((error: unknown) => {
     const cause = error instanceof HoldfastError ? error.cause : undefined;
     if (!(cause instanceof WrongProgramError)) throw error;
-    const remedy = 'give --machines a file that exports the machines of the nodes';
+    const remedy = 'give --machines the file that exports the state machines, as for `serve`';
     throw new HoldfastError('wrong-version', `${cause.lack}: ${remedy}`, { cause });
   });
   return { ...backup, file, data };
@@ -225,7 +226,8 @@ async function replaceData(
   const isInPlace = !isMovable(data);
   const { kept } = isInPlace ? inPlaceRecoveryPaths(data) : recoveryPaths(data);
   if (existsSync(kept)) {
-    throw new HoldfastError('data-directory', `${kept} exists already: move it away first`);
+    const text = `${kept} exists already, with the data from before an earlier recovery`;
+    throw new HoldfastError('data-directory', `${text}: move it away first, then repeat`);
   }
   const peers = flags.peers ?? `${node}=${address}`;
   const store = durableKind(flags.store, data);

@@ -86,7 +86,7 @@ function replicaCells(row: StatusRow): (string | null)[] {
 function votersNote({ role, replica, members }: StatusReport): string {
   const voters = members.filter((member) => member.role === 'voter').length;
   if (role !== 'leader' || replica === undefined || voters >= replica.wantedVoters) return '';
-  return `${voters} of ${replica.wantedVoters} voters: start more replicas`;
+  return `only ${voters} of ${replica.wantedVoters} voters exist: start more replicas`;
 }
 
 /**
@@ -125,8 +125,9 @@ const NEARLY_FULL = 0.8;
 function capacityNote(state: StateReport | undefined): string {
   if (state === undefined || state.usedBytes < NEARLY_FULL * state.limitBytes) return '';
   const percent = shareText(state);
-  if (state.usedBytes >= state.limitBytes) return `state full (${percent}): delete keys`;
-  return `state ${percent} full: delete keys, or give ${state.smallest} more memory`;
+  const remedy = `delete keys, or give ${state.smallest} more memory`;
+  if (state.usedBytes < state.limitBytes) return `state ${percent} full: ${remedy}`;
+  return `state full (${percent} of its memory limit), so it cannot grow: ${remedy}`;
 }
 
 function shareText({ usedBytes, limitBytes }: StateReport): string {

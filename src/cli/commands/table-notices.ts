@@ -6,6 +6,8 @@ import type { Notice, NoticeReason, Registry } from '../../client/index.ts';
 import { outputTaken, printJson, printLine, type Format } from '../output.ts';
 import { interruptible } from '../under-lock.ts';
 
+const LEGEND = 'Entries that are gone: table, key, exit (if linked) or down (if monitored), reason';
+
 /** Prints notices until `count` is reached, or the process is asked to stop. */
 export async function printNotices(
   registry: Registry,
@@ -13,6 +15,7 @@ export async function printNotices(
   count: number,
   format: Format,
 ): Promise<void> {
+  if (format !== 'json' && process.stderr.isTTY) process.stderr.write(`${LEGEND}\n`);
   const stopping = interruptible('the end');
   try {
     const { signal } = stopping;
@@ -45,9 +48,9 @@ function inWords(reason: NoticeReason): string {
     case 'erased':
       return reason.by === 0 ? 'erased' : `erased by session ${reason.by}`;
     case 'noentry':
-      return 'there was no entry';
+      return 'the entry did not exist when the session connected to it';
     case 'tableDown':
-      return `the table was removed (${reason.why})`;
+      return `the entry was removed with its table (${reason.why})`;
     default:
       return unreachable(reason);
   }

@@ -66,7 +66,7 @@ function addOpenAndDrop(table: Command): void {
     .action(async (name: string, flags: SessionFlag & { link?: true }, command: Command) => {
       const link = flags.link === true;
       if (link && flags.session === undefined) {
-        throw usageError('--link needs --session: the table is dropped when that session ends');
+        throw usageError('--link needs --session: it drops the table when that session ends');
       }
       await withClient(command, async ({ client, options: { format } }) => {
         const { existed } = await client.registry.table(name, { ...sessionFlag(flags), link });
@@ -99,7 +99,7 @@ function connectFlag({ connect, peer }: StoreFlags): {
   if (connect === undefined && peer === undefined) return {};
   if (connect === undefined || peer === undefined) {
     throw usageError(
-      '--connect and --peer must be given together: the type of the connection, and its session',
+      '--connect and --peer must be given together: how, and to which session, to tie the entry',
     );
   }
   // The cast is safe: the client library validates the edge type.
@@ -129,7 +129,10 @@ ${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12'
           const outcome = await handle.store(key, bytes, { ...sessionFlag(flags), ...edge });
           if (!outcome.stored) {
             printRecord(format, outcome.current, valueForPeople(outcome.current.value));
-            throw rejected('exists', `table '${name}' has an entry '${key}' already`);
+            throw rejected(
+              'exists',
+              `table '${name}' has an entry '${key}' already: erase it first`,
+            );
           }
           const { record, connection } = outcome;
           if (format !== 'json') {

@@ -191,7 +191,7 @@ function addLogins(user: Command): void {
     .description('revoke one password, token or certificate; `user list` shows the ids')
     .addHelpText('after', examples('holdfast user remove-login 17'))
     .action(async (id: string, _flags: object, command: Command) => {
-      const login = numberOption('the id of a login', id);
+      const login = numberOption('<id> (see `holdfast user list`)', id);
       await changeAccess(command, { login, change: 'removed' }, (access) =>
         access.removeLogin(login),
       );

@@ -138,12 +138,12 @@ async function quarantineAndRepair(
     const { inspectorOf } = await import('../../client/machines/inspector.ts');
     const { raw } = client.machine(inspectorOf(name, { consistency: 'linearizable' }));
     await raw.accept({ timeout: options.timeout! }, revision);
-    say(`machine ${name}: accepted the state of ${found.reference}`);
+    say(`state machine ${name}: the state of ${found.reference} now counts as correct`);
   }
   for (const id of wrong) {
     await client.reinstall(id);
     repaired.push(id);
-    say(`${id}: resynced from the leader`);
+    say(`${id}: resynced from the leader, and back in service`);
   }
   const again = await verifyWithProgress(client, options);
   if (format !== 'json') print(format, again);
@@ -168,7 +168,7 @@ function doubtAbout({ members }: Verification): string | undefined {
   if (right.length === 0) return 'no majority agrees, so it is unknown which replica is right';
   if (right.some(({ unserved }) => unserved === undefined)) return undefined;
   const [ids, name] = [right.map(({ id }) => id).join(', '), right[0]!.unserved![0]];
-  return `clients received different results from state machine ${name} than ${ids} computed`;
+  return `state machine ${name} on ${ids} did not reproduce the results that a leader sent clients`;
 }
 
 async function verifyWithProgress(
@@ -208,10 +208,12 @@ const UNEQUAL_RULES =
   'the `apply` of a state machine uses a clock, randomness or something else outside its ' +
   'arguments, or the nodes have different code or Node.js. Correct that, then run';
 const TOKENS_MAY_REPEAT =
-  'the repair may lower the revision: if the state machine changes keys, events or timers, ' +
-  'fencing tokens may repeat. Before you use locks again, see `holdfast machine accept --help`';
+  'fencing tokens may repeat, since the repair can lower the revision. Before you use locks ' +
+  'again, run `holdfast machine accept NAME --revision N`, with N just above the highest token ' +
+  'that your resources have seen (this needs cluster level 5)';
 const REPAIR_FROM =
-  '`holdfast verify --repair --from ID` with the node whose state you want to keep';
+  '`holdfast verify --repair --from ID` with the node whose state you want to keep ' +
+  '(`holdfast verify --values` shows the states)';
 
 function end(verification: Verification, { from, repair }: VerifyFlags): void {
   const { diverged, majority, members, machines } = verification;
@@ -222,10 +224,12 @@ function end(verification: Verification, { from, repair }: VerifyFlags): void {
     const remedy = isClear ? '`holdfast verify --repair`' : REPAIR_FROM;
     const plain = `: see docs/operators/how-to/verify.md, then run ${remedy}`;
     const cause = machines?.differences.length ? `: ${UNEQUAL_RULES} ${remedy}` : plain;
-    throw rejected('diverged', `${names.join(', ')} differ from ${against}${cause}`);
+    const verb = names.length === 1 ? 'differs' : 'differ';
+    throw rejected('diverged', `${names.join(', ')} ${verb} from ${against}${cause}`);
   }
   if (repair === true && members.some(({ unserved }) => unserved !== undefined)) {
-    throw rejected('diverged', `a state machine diverged during the repair: run ${REPAIR_FROM}`);
+    const text = 'a state machine diverged during the repair';
+    throw rejected('diverged', `${text}: ${UNEQUAL_RULES} ${REPAIR_FROM}`);
   }
   checkCompared(verification, 'no difference found, but');
 }
@@ -295,7 +299,9 @@ function print(format: Format, verification: Verification): void {
   if (format === 'table') printTables(members);
   else for (const member of members) printMember(member);
   for (const { id, unserved = [] } of members) {
-    for (const name of unserved) printLine(`${id} does not serve machine ${printable(name)}`);
+    const why =
+      'that state machine has diverged there; see docs/operators/runbooks/diverged-machine.md';
+    for (const name of unserved) printLine(`${id} rejects calls to ${printable(name)}: ${why}`);
   }
   if (machines !== undefined) printMachines(machines);
   if (!diverged && members.every(({ state }) => state === 'equal')) {
@@ -312,7 +318,7 @@ function printMachines({ differences, hasMore, note }: MachineDifferences): void
       if (value !== undefined) printLine(`\t${members.join(', ')}\t${printable(value)}`);
     }
   }
-  if (hasMore) printLine('... and more entries of state machines');
+  if (hasMore) printLine('... and more entries of state machines differ');
   if (note !== '') printLine(printable(note));
 }
 

@@ -68,7 +68,7 @@ class Reader {
   textOf(node: unknown, place: string): string {
     const value = isAlias(node) ? node.resolve(this.#document) : node;
     if (value === null) return '';
-    if (!isScalar(value)) throw usageError(`${place}: a single value is expected here`);
+    if (!isScalar(value)) throw usageError(`${place}: a list or mapping is not allowed here`);
     const text = value.value === null ? '' : (value.source ?? '');
     if (text.includes('\ufffd')) {
       throw usageError(`${place}: this value is not in UTF-8: save the file in UTF-8 or UTF-16`);

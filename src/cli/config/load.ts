@@ -53,9 +53,9 @@ export function checkConfig(
     const [first, second] = [given.get(one), given.get(other)];
     if (first === undefined || second === undefined || isOff(first) || isOff(second)) continue;
     if (strength(one) === strength(other)) {
-      throw usageError(
-        `${first.place} and ${second.place} exclude each other: ${rule}; remove one`,
-      );
+      const names = first.source === 'file' ? ` (${one} and ${other})` : '';
+      const places = `${first.place} and ${second.place}${names}`;
+      throw usageError(`${places} exclude each other: ${rule}; remove one`);
     }
     given.delete(strength(one) < strength(other) ? other : one);
   }
@@ -84,9 +84,9 @@ export function checkConfig(
 
 const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'ephemeral', 'restore'] as const;
 const CREATE_ADVICE =
-  '. It says whether replicas may bootstrap a new cluster: true, false, or until a date. With ' +
-  'true, a service that has lost all its data starts empty. For important data, give a date ' +
-  'shortly after the first deploy';
+  '. Its value says whether nodes that find no cluster may bootstrap one: true, false, or a ' +
+  'date until which they may. With true, a service that has lost all its data starts empty. For ' +
+  'important data, give a date shortly after the first deploy';
 
 /**
  * Checks the required settings: `create` for a replica, `id` and `listen` for a node with fixed
@@ -102,8 +102,8 @@ function checkNeeded(given: Settings): void {
   }
   const stray = isReplica ? undefined : OF_REPLICAS.find((name) => given.has(name));
   if (stray === undefined) return;
-  const rule = 'it requires --discover instead of --id and --peers';
-  throw usageError(`${given.get(stray)!.place}: ${stray} is for replicas: ${rule}`);
+  const rule = 'remove it, or use --discover instead of --id and --peers';
+  throw usageError(`${given.get(stray)!.place}: ${stray} applies only with --discover: ${rule}`);
 }
 
 /**
@@ -131,7 +131,7 @@ function isOff({ value }: Given): boolean {
 function valueOf(name: string, { value, place }: Given): RawValue {
   const isList = name === 'peers' || name === 'route';
   if (!isList && typeof value !== 'string') {
-    throw usageError(`${place}: ${name}: it must be a single value, not a table`);
+    throw usageError(`${place}: ${name}: it must be a single value, not a mapping`);
   }
   return isList && typeof value === 'string' ? parsePeers(value, place) : value;
 }

@@ -27,7 +27,7 @@ import { parseDiscover } from '../peers.ts';
 import { STORE_KINDS } from '../store-choice.ts';
 import { FLAGS, type Flag, type FlagValues, type RuleValues } from './flags.ts';
 
-const text = z.string('it must be a single value, not a table');
+const text = z.string('it must be a single value, not a mapping');
 
 const yesOrNo = text.transform((typed, context) => {
   const isOn = parseSwitch(typed);
@@ -60,7 +60,8 @@ const discover = text.superRefine((typed, context) => {
     discoveryOf(parseDiscover(typed));
   } catch (error) {
     const rule = 'it must be dns:NAME:PORT, srv:NAME or host:port,...';
-    context.addIssue(`${rule} (${messageOf(error)})`);
+    const isForm = messageOf(error).startsWith('discover must be');
+    context.addIssue(isForm ? `${rule}, not '${typed}'` : `${rule} (${messageOf(error)})`);
   }
 });
 

@@ -96,12 +96,9 @@ export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTl
   const { 'client-certificates': clientCertificates, 'tls-server-name': serverName } = values;
   const tls = await readTlsFiles(tlsFiles(values));
   if (tls?.ca === undefined) {
-    if ((peerCertificates ?? values.token ?? tokenFile) !== undefined) {
-      throw usageError('--peer-certificates and --token require --tls-ca');
-    }
-    if (clientCertificates !== undefined) {
-      throw usageError('--client-certificates requires --tls-ca');
-    }
+    const names = ['peer-certificates', 'token', 'token-file', 'client-certificates'] as const;
+    const given = names.find((name) => values[name] !== undefined);
+    if (given !== undefined) throw usageError(`--${given} requires --tls-ca`);
   }
   if (tls === undefined) {
     if (serverName !== undefined) throw usageError('--tls-server-name requires --tls-cert');

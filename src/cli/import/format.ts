@@ -63,7 +63,7 @@ export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFor
   if (fitting.length === 0) return LINES;
   if (fitting.length > 1) {
     throw usageError(
-      'both , and ; may separate keys and values here: begin with the line key,value or key;value',
+      'the separator may be "," or ";": add the header line "key,value" or "key;value"',
     );
   }
   return plainTable(fitting.join(''), lines, 0);

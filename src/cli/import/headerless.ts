@@ -14,8 +14,8 @@ const VALUE_HEADING = /^(?:values?|val|content|wert|valeur|valor)$/i;
 
 const HEADER = 'the header line key,value';
 export const NO_SETTINGS: string =
-  'import does not read settings such as NAME=value (.env, INI, YAML), whose rules for quotes ' +
-  `differ: write lines of key TAB value, or JSON. If this is a table, begin it with ${HEADER}`;
+  'import does not read settings such as NAME=value (.env, INI, YAML): convert them to ' +
+  `lines of key TAB value, or to JSON. If the file is CSV, begin it with ${HEADER}`;
 
 /**
  * Whether a line looks like `NAME=value` or YAML. A line with a TAB is a record instead, unless the
@@ -61,8 +61,8 @@ export function preambleOf(lines: readonly string[], delimiter: string): Preambl
   }
   const [key = '', value = ''] = rows[firstValue] ?? [];
   if (KEY_HEADING.test(key) && VALUE_HEADING.test(value)) {
-    const rule = 'this may be a header or a record: name the columns key and value';
-    found.set(firstValue + 1, rule);
+    const rule = 'this may be a header or a record: in a header, name the columns key and value';
+    found.set(firstValue + 1, `${rule}; otherwise ${remedyFor(delimiter)}`);
   }
   return found;
 }

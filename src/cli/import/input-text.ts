@@ -78,7 +78,7 @@ function createDecoder(name: string): Decode {
     try {
       return chunk === undefined ? decoder.decode() : decoder.decode(chunk, { stream: true });
     } catch {
-      throw usageError(`the input is not ${decoder.encoding}: give its encoding with --encoding`);
+      throw usageError(`the input is not ${decoder.encoding}: try another --encoding`);
     }
   };
 }

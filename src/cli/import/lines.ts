@@ -43,7 +43,7 @@ function parseLine(line: string, trailingTabs: TrailingTabs): Parsed {
   let end = line.length;
   if (trailingTabs !== 'keep') while (end > tab + 1 && line[end - 1] === '\t') end--;
   if (end < line.length && trailingTabs === 'reject') {
-    return bad('the value ends with a TAB: remove it, or import with --quotes keep to store it');
+    return bad('the value ends with a TAB: remove it, or read lines literally with --quotes keep');
   }
   return { type: 'record', record: { key: line.slice(0, tab), value: line.slice(tab + 1, end) } };
 }

@@ -9,7 +9,7 @@ import {
 import { usageError, type ExitError } from '../exit.ts';
 
 const UNPACK = 'the input is compressed: unpack it first';
-const WORKBOOK = 'the input is a workbook or an archive: save the sheet as CSV, or unpack it first';
+const WORKBOOK = 'the input is a workbook or an archive: save a workbook as CSV; unpack an archive';
 
 /** The magic bytes of common binary formats, each with advice for the user. */
 const SIGNATURES: readonly (readonly [string, string])[] = [

@@ -52,7 +52,7 @@ export function recordOf(fields: Fields): Parsed {
   return { type: 'record', record: { ...record, ttlMs: Math.ceil(left) } };
 }
 
-const ONLY_BASE64 = 'can only be "base64", and needs valid base64 text';
+const ONLY_BASE64 = 'is not "base64", or the text that it describes is not valid base64';
 
 function isAbsent(field: unknown): boolean {
   return field === undefined || field === null || field === '';

@@ -73,7 +73,7 @@ export async function* tableRecords(
 
 function reasonOf(error: CsvError | undefined): string {
   const isOpen = error?.code === 'CSV_QUOTE_NOT_CLOSED';
-  const open = 'a quote is not closed, so that the rest of the input belongs to this cell';
+  const open = 'a quote is not closed, so no row from here on was imported: close it';
   return isOpen ? open : (error?.message ?? 'unreadable');
 }
 

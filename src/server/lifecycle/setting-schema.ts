@@ -18,7 +18,7 @@ function valueSchema({ range }: Setting, name: string): z.ZodType {
     .unknown()
     .superRefine((input, context) => {
       if (typeof input !== 'number') context.addIssue({ code: 'invalid_type', expected: 'number' });
-      else if (!range.includes(input)) context.addIssue(`${name} is ${range.text}`);
+      else if (!range.includes(input)) context.addIssue(`${name} must be ${range.text}`);
     })
     .optional();
 }
