@@ -99,5 +99,8 @@ export function checkPath(option: string, path: unknown): void {
     const text = `${rule}; did you mean '${printable(meant)}', which exists?`;
     if (!isLiteral) throw new HoldfastError('invalid-argument', text);
     warnOnce('HOLDFAST_LITERAL_PATH', text);
-  } else if (!isLiteral) warnOnce('HOLDFAST_LITERAL_PATH', `${rule}: pass the plain path`);
+  } else if (!isLiteral) {
+    const remedy = 'it is used as written. If you meant another path, pass that in full';
+    warnOnce('HOLDFAST_LITERAL_PATH', `${rule}: ${remedy}`);
+  }
 }

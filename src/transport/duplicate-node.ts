@@ -17,8 +17,8 @@ export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
 /** Returns the rejection for the duplicate process, which has to stop. */
 export function duplicateNodeRejection({ id, storeId, address }: PeerIdentity): Rejection {
   const reason =
-    `another process runs on a copy of the store ${storeId} of '${id}', and has taken over. ` +
-    `The data of the replaced process, at ${address}, is out of date: empty its data directory, ` +
-    'and start it with its peers or --join';
+    `two processes run as '${id}', on copies of the store ${storeId}, and one has taken over. ` +
+    `The one at ${address} is out of date, and must stay stopped. To use it as a further node, ` +
+    'empty its data directory, and add it under a new id (`holdfast member add`)';
   return { code: 'data-in-use', reason };
 }

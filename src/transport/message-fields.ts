@@ -286,7 +286,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       const requestId = reader.varint();
       const code = reader.u8();
       const kind = FORWARD_KINDS[code];
-      if (kind === undefined) throw new MalformedBytesError(`forwarded request of kind ${code}`);
+      if (kind === undefined) throw new MalformedBytesError(`unknown request kind ${code}`);
       const payload = readPayload(reader, version);
       return { type: 'forwardRequest', from, to, requestId, kind, payload };
     },

@@ -93,7 +93,7 @@ export function whenTrustEnds(
     const stays = (anchor: string): boolean => trusted.has(anchor);
     // A chain with a reissued copy of its CA shows no anchor, so any removal may concern it.
     if (anchors.length > 0 ? anchors.some(stays) : [...before].every(stays)) return;
-    end('the CA of its certificate is no longer trusted');
+    end('the CA of its certificate was removed from tls.ca here, so it needs a new certificate');
   });
   socket.once('close', () => {
     clearTimeout(timer);

@@ -22,6 +22,6 @@ export function clientDefects(given: TlsInput): string[] {
       'tls.cert lacks the extended key usage clientAuth: reissue it with that usage',
     issuer &&
       `tls.cert chains to the issuer (${issuer}), which is not in tls.ca: append any ` +
-        'intermediate CA',
+        'intermediate CA to tls.cert',
   ].filter((line): line is string => typeof line === 'string' && line !== '');
 }

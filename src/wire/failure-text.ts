@@ -14,5 +14,6 @@ export function failureText(error: unknown): string {
   const message = messageOf(error);
   const isAboutTime = error instanceof Error && 'code' in error && VALIDITY_ERRORS.has(error.code);
   if (!isAboutTime) return message;
-  return `${message}, or the clock of this machine is wrong: ${new Date(dateNow()).toISOString()}`;
+  const now = new Date(dateNow()).toISOString();
+  return `${message}, or the clock of this machine is wrong: it shows ${now}`;
 }

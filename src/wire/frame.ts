@@ -169,7 +169,7 @@ export function readBatchedFrame(bytes: Uint8Array, at: number): Frame {
   const from = at + BATCHED_HEADER_BYTES;
   const end = from + (from > bytes.length ? 0 : getU32(bytes, at));
   if (end > bytes.length) {
-    throw new WireError('impossible-length', 'frame longer than the series it is in');
+    throw new WireError('impossible-length', 'malformed data: a frame exceeds its batch');
   }
   return { kind: bytes[at + 4]!, head: bytes.subarray(from, end), tail: NOTHING };
 }

@@ -80,14 +80,13 @@ export function unknownUserHash(secret: Uint8Array, name: string): PasswordHash 
  */
 export function checkHash(hash: PasswordHash): string | undefined {
   const { log2N, blockSize, parallelism } = hash;
+  const what = 'this client refuses to log in, since the node requests password hashing parameters';
+  const remedy = 'it may be an impostor, so find out what listens at that address';
   if (log2N < COST.log2N || blockSize < COST.blockSize || parallelism < COST.parallelism) {
-    return 'the node requests password hashing parameters that are too weak: check the endpoint';
+    return `${what} that are too weak: ${remedy}`;
   }
   if (parallelism <= MAX_PARALLELISM && memoryOf(hash) <= MAX_HASH_BYTES) return undefined;
-  return (
-    'the node requests password hashing parameters that need too much memory: ' +
-    'check the endpoint'
-  );
+  return `${what} that need too much memory: ${remedy}`;
 }
 
 /**

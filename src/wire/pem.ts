@@ -233,7 +233,9 @@ function lacks(name: keyof TlsInput, input: string | Uint8Array): HoldfastError 
   const labels = [...new Set(blocks.map(({ label }) => label))].join(', ');
   const wanted = name === 'key' ? 'private key for TLS' : 'certificate';
   const defect = labels === '' ? `is not a PEM text with a ${wanted}` : `has no ${wanted}`;
-  return invalid(`tls.${name} ${defect}${labels && `, only ${labels}`}`);
+  const isFileName = typeof input === 'string' && /^.+\.(pem|crt|cer|key)$/i.test(input);
+  const remedy = isFileName ? ': pass the contents of the file (readFileSync), not its name' : '';
+  return invalid(`tls.${name} ${defect}${labels && `, only ${labels}`}${remedy}`);
 }
 
 function invalid(message: string): HoldfastError {

@@ -60,6 +60,9 @@ test('[CONF-18] a command says that a certificate has ended, not that one is mis
   const files = ['--tls-ca', ca!, '--tls-cert', mine!, '--tls-key', mine!];
   const { code, stderr } = await runCli(['get', 'k', '--endpoints', node.address, ...files]);
   assert.equal(code, 1);
-  assert.match(stderr, /certificate has expired, or the clock of this machine is wrong: 2/);
+  assert.match(
+    stderr,
+    /certificate has expired, or the clock of this machine is wrong: it shows 2/,
+  );
   assert.match(stderr, /; renew the certificate, or replace the CA/);
 });

@@ -110,10 +110,7 @@ test('[TREE-58] a node that the others would not let in again is not emptied', a
   a!.renewCertificates({ cert: other, key: other, ca: ca + pem('../renewal/ca') });
   const error = await failure(a!.reinstall('a'));
   assert.equal(error.code, 'membership-refused');
-  assert.match(
-    error.message,
-    /could not rejoin afterwards, because b .*certificate is not trusted/,
-  );
+  assert.match(error.message, /would fail to rejoin, because b .*certificate is not trusted/);
   assert.equal(a!.status().storeId, storeId);
   assert.equal((await a!.registry.get('k'))?.text(), 'kept');
   a!.renewCertificates({ cert: own, key: own });

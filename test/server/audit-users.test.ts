@@ -142,7 +142,7 @@ test('[WHO-20] some denied requests are in the log, and the number of others', a
   client.send({ ...get, id: 8, query: owners });
   node.turn();
   await delivered();
-  assert.match(log.at(-1)!, /^warn: denied: names of the users of sessions by .*"sessions"/);
+  assert.match(log.at(-1)!, /^warn: denied: lookup of session owners by .*"sessions"/);
 });
 
 test('[WHO-18] reads are in the audit file under a role that asks for it', async () => {

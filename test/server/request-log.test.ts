@@ -107,14 +107,14 @@ test('[WHO-6] a slow request is logged with its key, client and stages', async (
   await delivered();
   assert.deepEqual(log, [
     "warn: slow request: put 'config/rate' by the program of this node took " +
-      '1000 ms: queued 300, committed after 699, applied after 1, responded after 0',
+      '1000 ms: queued 300 ms, committed in 699 ms, applied in 1 ms, responded in 0 ms',
     "warn: slow request: get 'a' by the program of this node took " +
-      '1000 ms: queued 300, confirmed after 699, applied after 1, responded after 0',
+      '1000 ms: queued 300 ms, confirmed in 699 ms, applied in 1 ms, responded in 0 ms',
     "warn: slow request: lock 'jobs' by the program of this node took " +
-      '1001 ms: queued 300, committed after 699, applied after 2, responded after 0; ' +
+      '1001 ms: queued 300 ms, committed in 699 ms, applied in 2 ms, responded in 0 ms; ' +
       'it failed: invalid-argument',
     "warn: slow request: 2 commands from put 'a' on by the program of this node took " +
-      '1002 ms: queued 300, committed after 699, applied after 3, responded after 0',
+      '1002 ms: queued 300 ms, committed in 699 ms, applied in 3 ms, responded in 0 ms',
   ]);
 });
 
@@ -134,7 +134,7 @@ test('[WHO-6] a query that itself takes long is logged', async () => {
   await delivered();
   assert.deepEqual(log, [
     "warn: slow request: get 'a' by the program of this node took " +
-      '1500 ms: queued 0, confirmed after 0, applied after 0, responded after 1500',
+      '1500 ms: queued 0 ms, confirmed in 0 ms, applied in 0 ms, responded in 1500 ms',
   ]);
 });
 

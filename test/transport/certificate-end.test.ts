@@ -69,7 +69,8 @@ test("[NET-62] a rejection for a certificate's validity period names the clock, 
   const early = Object.assign(new Error('certificate is not yet valid'), {
     code: 'CERT_NOT_YET_VALID',
   });
-  const expected = /^certificate is not yet valid, or the clock of this machine is wrong: 2\d{3}-/;
+  const expected =
+    /^certificate is not yet valid, or the clock of this machine is wrong: it shows 2\d{3}-/;
   assert.match(failureText(early), expected);
   assert.match(failureText(new AggregateError([early, new Error('refused')])), /; refused$/);
   assert.equal(failureText(new Error('refused')), 'refused');

@@ -258,7 +258,10 @@ test('[NET-6] a message longer than a frame may be is dropped alone, and said so
   a.transport.send(heartbeat('a', 'b', 2));
   await eventually('its neighbours arrive', () => b.recorder.received.length === 2);
   assert.deepEqual(b.recorder.rounds(), [1, 2]);
-  assert.equal(a.recorder.noticed(/dropped a forwardRequest longer than 1048576 bytes/), 1);
+  assert.equal(
+    a.recorder.noticed(/dropped a message \(forwardRequest\) longer than 1048576 bytes/),
+    1,
+  );
   assert.deepEqual(a.recorder.lost, []);
 });
 

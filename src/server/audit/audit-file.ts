@@ -150,7 +150,8 @@ export class AuditFile {
     if (present?.ino !== inode || present.dev !== device) {
       this.#file = await openFile(this.#path);
       await handle.close().catch(() => undefined);
-      if (this.#rest.length > 0) this.#dropLines(1, 'the file was replaced');
+      if (this.#rest.length > 0)
+        this.#dropLines(1, 'it was replaced in mid-line, and has been reopened');
       this.#rest = NOTHING;
     }
     this.#checkedAt = now;

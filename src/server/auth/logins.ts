@@ -161,8 +161,9 @@ export class Logins {
     const add = `holdfast user certificate ${shown} ${COMMON_NAME_PREFIX}${shown}`;
     this.#options.environment.log(
       'warn',
-      `a certificate has logged in as user '${shown}' by a DNS name or URI. To accept the common ` +
-        `name only, as etcd does, run \`${add}\` and \`holdfast user remove-login ${id}\``,
+      `a certificate has logged in as user '${shown}' by a DNS name or URI, which is allowed. ` +
+        'To require that common name instead, as etcd does, replace the credential: run ' +
+        `\`${add}\` and \`holdfast user remove-login ${id}\``,
     );
   }
 

@@ -123,8 +123,8 @@ export class RightsRecovery {
 
 function notRecovered(cause: HoldfastError): HoldfastError {
   const rule =
-    'this node serves no clients until it has received users and roles from a leader: use ' +
-    'another node';
+    'this node serves no clients until it has received users and roles from a leader, so ' +
+    'try another node';
   const { code, message, fields } = cause;
-  return new HoldfastError(code, `${rule}: ${message}`, { fields, cause });
+  return new HoldfastError(code, `${rule}. Cause: ${message}`, { fields, cause });
 }

@@ -123,7 +123,9 @@ export class WebLogins {
   rejected(method: LoginAttempt['method'], host: string): HoldfastError {
     const error = new HoldfastError(
       'not-logged-in',
-      `this ${method} expired or was revoked: log in again`,
+      method === 'password'
+        ? 'this password was changed or removed during the login: ask an admin for the new one'
+        : `this ${method} expired or was revoked: log in again`,
     );
     this.#logins.audit({ method, name: '' }, error, clientAt(host));
     return error;

@@ -66,6 +66,6 @@ export function openPortWarning(
 ): Pick<StatusReport, 'open' | 'plainNodes'> {
   if (rule === 'any') return { open: 'any certificate from the CA may join as a node' };
   if (rule !== undefined) return {};
-  const open = 'no certificates: anyone who reaches this port can act as a node';
+  const open = 'no certificates: anyone who reaches this port can act as a node; set up TLS';
   return isOpenToAll ? { plainNodes: true } : { open, plainNodes: true };
 }

@@ -66,7 +66,7 @@ export class Maintenance {
       if (this.#isInterrupted) this.#endQuarantine();
       return;
     }
-    environment.log('info', 'the repair that resyncs this node was interrupted: continuing');
+    environment.log('info', 'the repair that resyncs this node was interrupted: resuming it');
     const reinstalled = this.maintain('reinstall', RESUMED);
     this.#resumed = reinstalled;
     const over = (): void => {
@@ -76,7 +76,7 @@ export class Maintenance {
       over();
       const why = messageOf(error);
       const remedy = 'The node retries by itself';
-      environment.log('warn', `the repair of this node cannot continue yet: ${why}. ${remedy}`);
+      environment.log('warn', `the repair of this node is postponed: ${why}. ${remedy}`);
     });
   }
 
@@ -84,7 +84,7 @@ export class Maintenance {
     // An operator who repeats the request gets the result of the resumed reinstall.
     if (action === 'reinstall' && this.#resumed !== undefined) return await this.#resumed;
     if (this.#reinstalling)
-      throw rejected('it is being reinstalled already; wait until it has rejoined');
+      throw rejected('it is already being wiped and resynced; wait until it has rejoined');
     switch (action) {
       case 'quarantine':
         this.#isInterrupted = false;
@@ -136,7 +136,7 @@ export class Maintenance {
     const { membership } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
     const why = await whyCannotRejoin?.(others);
-    if (why !== undefined) throw rejected(`it could not rejoin afterwards, because ${why}`);
+    if (why !== undefined) throw rejected(`once wiped, it would fail to rejoin, because ${why}`);
   }
 
   /**

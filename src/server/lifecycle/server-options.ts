@@ -164,8 +164,10 @@ const callable = z.custom<() => unknown>(
   (value) => typeof value === 'function',
   'this method is missing: the store must be a LogStore, for instance new FileLogStore({ path })',
 );
+const NO_SKIP_TOKEN =
+  'a skip token looks like 1207-0-9f3a61c4: copy all of it from the error that stopped the node';
 const skipEntriesSchema = z
-  .array(z.string().regex(SKIP_TOKEN, 'a skip token looks like 1207-0-9f3a61c4: copy all of it'))
+  .array(z.string().regex(SKIP_TOKEN, NO_SKIP_TOKEN))
   .max(MAX_SKIP_ENTRIES, `at most ${MAX_SKIP_ENTRIES} entries can be skipped in one start`)
   .optional();
 const serverOptions = z.object({
@@ -285,7 +287,8 @@ function ownAddress(
     );
   }
   if (parseAddress(address).port === 0 && listen.port !== 0) {
-    throw invalid(`peers cannot connect to port 0: use ${listen.port} in ${address}`);
+    const given = `the option ${advertise === undefined ? 'peers' : 'advertise'} has ${address}`;
+    throw invalid(`${given}, but no node can connect to port 0: change the port to ${listen.port}`);
   }
   return address;
 }

@@ -189,8 +189,9 @@ class Server implements RunningServer {
       // Ignore the error if `stop` has interrupted the start.
       if (this.#stopping !== undefined) return;
       const why = startError(error, undefined);
-      const text = `this node could not be reinstalled: ${why.message}`;
-      this.#environment.log('error', `${text}. It stops: remove the cause, and start it again`);
+      const text = `this node could not be wiped and resynced: ${why.message}`;
+      const remedy = 'The other nodes have all data. Remove the cause, and start this node again';
+      this.#environment.log('error', `${text}. It stops. ${remedy}`);
       this.#instance.service.close();
       this.#fail(why);
     }
@@ -213,7 +214,7 @@ class Server implements RunningServer {
     if (this.#stopping !== undefined) return;
     this.#environment.log(
       'info',
-      'the store is empty: waiting for the cluster to contact this node',
+      'the store is empty, as the repair requires: waiting for the leader to send the data again',
     );
     const { clusterId, membership } = this.#instance.node.status();
     const known = Object.entries(membership?.members ?? {});

@@ -100,16 +100,18 @@ export class MachineActivity implements HostedObserver {
       );
     } else {
       const what = `state machine ${machine} cannot migrate to version ${version}`;
-      const remedy = 'Correct `migrate`: it runs again once every node was restarted';
+      const remedy = 'The old version stays active. Correct `migrate`, then restart every node';
       this.#environment.log('warn', `${what}: ${error}. ${remedy}`);
     }
   }
 
   dateIsAhead(ms: number): void {
-    const what = `the replicated date is ${Math.round(ms / 1000)} s ahead of this node's clock`;
+    const what = `the state machines' date is ${Math.round(ms / 1000)} s ahead of this clock`;
     const effect = 'schedules and timers with a date wait until the clock has caught up';
     const remedy = "Check the clocks: this one is behind, or an earlier leader's was ahead";
-    const reset = 'In the second case `holdfast machine reset-date` ends the wait';
+    const reset =
+      'In the second case `holdfast machine reset-date` ends the wait, and scheduled runs that ' +
+      'came early are repeated';
     this.#environment.log('warn', `${what}, so ${effect}. ${remedy}. ${reset}`);
   }
 
@@ -118,13 +120,14 @@ export class MachineActivity implements HostedObserver {
   }
 
   accepted(machine: string): void {
-    const what = `the diverged state machine ${machine} was accepted`;
-    this.#environment.log('info', `${what}: this node serves it again`);
+    const what = `a client accepted the diverged state of state machine ${machine}`;
+    const effect = 'this node serves it again, unrepaired. `holdfast verify` compares the nodes';
+    this.#environment.log('info', `${what} (\`holdfast machine accept\`): ${effect}`);
   }
 
   lacksProperties(machine: string, names: readonly string[]): void {
     const what = `the saved state of machine ${machine} has data in ${names.join(', ')}`;
-    const remedy = 'name the property in `state` again, and move its data with `migrate`';
+    const remedy = 'declare the property in `state` again, then move or clear it in `migrate`';
     this.#environment.log(
       'warn',
       `${what}, which this code does not declare. The data is kept: ${remedy}`,

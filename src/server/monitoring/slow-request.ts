@@ -23,7 +23,7 @@ export function describeRequest(request: Request): string {
 
 function describeQuery(query: RegistryQuery | undefined): string {
   if (query === undefined) return 'unreadable query';
-  return query.type === 'owners' ? 'names of the users of sessions' : describe(query.type, query);
+  return query.type === 'owners' ? 'lookup of session owners' : describe(query.type, query);
 }
 
 /** A transaction is described by its first compare or operation. */
@@ -49,21 +49,21 @@ function namedBy(asked: object): ByteString | undefined {
 }
 
 /**
- * Describes where a call spent its time, for example `2304 ms: queued 1, committed after 2300,
- * applied after 2, answered after 1`.
+ * Describes where a call spent its time, for example `2304 ms: queued 1 ms, committed in 2300
+ * ms, applied in 2 ms, responded in 1 ms`.
  */
 export function describeStages(open: OpenCall, clock: CallTiming): string {
   const { request, begunAt, stages = clock.stages() } = open;
   const { takenAt, decidedAt, doneAt } = stages;
-  const ms = (from: number, to: number): number => Math.round(clock.msBetween(from, to));
-  const total = `${ms(begunAt, clock.ticks)} ms`;
+  const ms = (from: number, to: number): string => `${Math.round(clock.msBetween(from, to))} ms`;
+  const total = ms(begunAt, clock.ticks);
   if (request.type !== 'propose' && request.type !== 'query') return total;
-  if (takenAt === undefined) return `${total}, all of it in the queue of this node`;
+  if (takenAt === undefined) return `${total}, all of it waiting for a leader to accept it`;
   const queued = `${total}: queued ${ms(begunAt, takenAt)}`;
   if (decidedAt === undefined) return `${queued}, with the leader ${ms(takenAt, doneAt)}`;
   const decided = request.type === 'propose' ? 'committed' : 'confirmed';
   return (
-    `${queued}, ${decided} after ${ms(takenAt, decidedAt)}, applied after ` +
-    `${ms(decidedAt, doneAt)}, responded after ${ms(doneAt, clock.ticks)}`
+    `${queued}, ${decided} in ${ms(takenAt, decidedAt)}, applied in ` +
+    `${ms(decidedAt, doneAt)}, responded in ${ms(doneAt, clock.ticks)}`
   );
 }

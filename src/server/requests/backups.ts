@@ -47,8 +47,8 @@ export function checkBackup(
   }
   const text =
     'this node has not reached a leader since its start, so it does not know whether ' +
-    `${entries} of its log are committed. If no majority can come back, stop it, and use ` +
-    '`holdfast recover` on its data directory, which keeps them';
+    `${entries} of its log are committed. Wait for a leader. Only if no majority can come back, ` +
+    'stop this node and use `holdfast recover` on its data directory, which keeps those entries';
   return new HoldfastError('no-quorum', text);
 }
 
@@ -56,7 +56,10 @@ export function checkDiverged(view: BackupSource['view']): HoldfastError | undef
   const isDiverged = view.divergence ?? view.machineSizes.some(({ divergedAt }) => divergedAt);
   if (!isDiverged || !supports(view.level, 'netDigests')) return undefined;
   const remedy = 'Use another node, or --allow-diverged (allowDiverged) to save this state anyway';
-  return new HoldfastError('wrong-version', `a state machine has diverged on this node. ${remedy}`);
+  const text =
+    'a state machine has diverged on this node, so its state may differ from that on other nodes ' +
+    '(see docs/operators/runbooks/diverged-machine.md)';
+  return new HoldfastError('wrong-version', `${text}. ${remedy}`);
 }
 
 /** One backup in progress. */

@@ -180,6 +180,6 @@ export class ClientLimiter {
     }
     const full = this.#connection?.checkHeap();
     if (full === undefined) return undefined;
-    return new HoldfastError('overloaded', `${full}: end some watches, or give the node more heap`);
+    return new HoldfastError('overloaded', `${full}, or raise the node's --max-old-space-size`);
   }
 }

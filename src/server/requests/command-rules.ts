@@ -29,7 +29,7 @@ export function checkCommand(
 }
 
 export function notForClients(): HoldfastError {
-  const batch = `a batch above ${MAX_BATCH_BYTES} bytes or with a command above ${MAX_PART_BYTES}`;
+  const batch = `a batch over ${MAX_BATCH_BYTES} bytes in all or ${MAX_PART_BYTES} in one command`;
   const why = `it is malformed, or reserved for the leader, or ${batch}`;
   const remedy = "Holdfast's own client sends none of these: check the client's encoder";
   return new HoldfastError(
@@ -99,7 +99,7 @@ export function checkForLog(
 function needsCertificates(): HoldfastError {
   const rule =
     'without certificates, anyone who reaches a replica can join the cluster and read all data';
-  const remedy = 'deploy the replicas with tls and ca before you enable authentication';
+  const remedy = 'first deploy the replicas with tls.cert, tls.key and tls.ca';
   return new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
 }
 

@@ -63,7 +63,7 @@ function diagnostic(asked: Diagnostic): string | undefined {
 }
 
 function memberChange(change: MemberChange): string {
-  if (change.type === 'raiseLevel') return 'raise the level of the cluster';
+  if (change.type === 'raiseLevel') return 'raise the cluster level, which rules out a rollback';
   if (change.type !== 'add') return `${change.type} member ${change.id}`;
   const role = change.promote ? '' : ' as a learner';
   return `add member ${change.id} at ${change.address}${role}`;
@@ -91,7 +91,7 @@ function commandAction(
     case 'acceptMachine':
       return `accept machine ${shownBytes(command.machine)}`;
     case 'resetMachineDate':
-      return 'reset the date of machines';
+      return "set the date of all state machines to the leader's clock";
     case 'putRole':
     case 'dropRole':
     case 'putUser':

@@ -48,7 +48,7 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
         maxBytes > 0 ? `${maxBytes} bytes` : '',
       ];
       const limit = limitText.filter((one) => one !== '').join(' and ') || 'unlimited space';
-      return `let keys that begin with ${shownBytes(prefix)} take ${limit}`;
+      return `set the quota of the prefix ${shownBytes(prefix)} to ${limit}`;
     }
     default:
       return unreachable(command);

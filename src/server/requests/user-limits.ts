@@ -124,7 +124,7 @@ export class UserLimiter {
       requests < maxPendingCommands - this.#all.requests &&
       requestBytes + bytes <= maxPendingBytes - this.#all.requestBytes;
     if (hasCapacity) return undefined;
-    const held = `${requests} requests of ${requestBytes} bytes in flight at this node`;
+    const held = `${requests} requests (${requestBytes} bytes in all) in flight at this node`;
     const rule = 'which is its fair share of the capacity';
     return overloaded(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
   }

@@ -27,6 +27,8 @@ import type { PeerVerifier } from './peer-verifier.ts';
 import type { RejectionLog } from './rejection-log.ts';
 
 const PONG = encodeFrame(FrameKind.pong, new Uint8Array(0));
+const MALFORMED_ADVICE =
+  ". The invalid message was discarded: if this repeats, check the network and the peer's release";
 
 export interface InboundOptions {
   readonly limits: TcpLimits;
@@ -166,6 +168,7 @@ export class InboundStreams {
     decoder.maxFrameBytes = limits.maxFrameBytes;
     const stopWatching = this.#watch(socket);
     let pongDueAt = -Infinity;
+    let advice = '';
     // Any bytes get a pong, at most one in an interval: a ping may wait behind a large frame.
     const respond = (): void => {
       const now = environment.now();
@@ -183,6 +186,7 @@ export class InboundStreams {
         respond();
         handlers.arriving?.(peer);
       },
+      violated: () => (advice = MALFORMED_ADVICE),
       closed: (reason) => {
         stopWatching();
         if (this.#streams.get(name) === stream) {
@@ -192,7 +196,7 @@ export class InboundStreams {
         livenessCheck.over();
         if (reason === undefined) return;
         const what = `closed the connection of peer '${peer.id}' from ${remote}`;
-        handlers.notice(`${what}: ${reason}; a running peer reconnects by itself`);
+        handlers.notice(`${what}: ${reason}; a running peer reconnects by itself${advice}`);
       },
     });
   }

@@ -86,17 +86,21 @@ export class OfferServer {
   #check({ socket, hello }: Introduction): Rejection | undefined {
     const { clusterName, tls } = this.#options;
     if (!showsCertificateOfReplica(socket, tls)) {
-      const reason = 'all replicas need a certificate with the same names: give them the same one';
+      const reason =
+        'all replicas need a certificate with the same names (subject and alternative names): ' +
+        'give them all one certificate';
       return { code: 'wrong-certificate', reason };
     }
     const wanted = new TextDecoder().decode(hello.payload);
     if (wanted !== clusterName) {
-      const names = `this is cluster '${clusterName}', not '${oneLine(wanted, 100)}'`;
-      const reason = `${names}: check clusterName and discovery of both replicas`;
+      const names = `cluster '${clusterName}', not '${oneLine(wanted, 100)}'`;
+      const remedy = 'check clusterName and discovery of both replicas';
+      const reason = `the contacted replica is in ${names}: ${remedy}`;
       return { code: 'wrong-cluster', reason };
     }
     if (this.#streams < MAX_STREAMS) return undefined;
-    return { code: 'overloaded', reason: `${MAX_STREAMS} replicas are connected already` };
+    const reason = `${MAX_STREAMS} replicas are connected already, which is the fixed limit`;
+    return { code: 'overloaded', reason: `${reason}: run fewer. The rejected one retries` };
   }
 }
 

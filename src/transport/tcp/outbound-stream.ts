@@ -180,8 +180,9 @@ export class OutboundStream {
     const bytes = encodePeerMessage(state.writer, message, state.version);
     if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
     this.#notice.log(
-      `${this.#name()}: dropped a ${message.type} longer than ${limits.maxFrameBytes} bytes: ` +
-        'keep commands and their results below that size',
+      `${this.#name()}: dropped a message (${message.type}) longer than ` +
+        `${limits.maxFrameBytes} bytes, so a call may time out even though its write was ` +
+        'applied. Keep commands and their results below that size',
     );
   }
 

@@ -24,7 +24,7 @@ import type { PeerCertificates } from './options.ts';
 
 /** The tolerated clock skew: a join token may be dated this far in the future. */
 const MAX_SKEW_MS = 300_000;
-const TO_ADMIT = 'a certificate that does, or a token from `holdfast member token`';
+const TO_ADMIT = 'a certificate with that name, or a valid token from `holdfast member token`';
 const TO_JOIN = 'see `holdfast member add` and `holdfast member token`';
 
 /** A connection to a peer. */
@@ -164,8 +164,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     const own = `'${this.#options.identity().id}'`;
     if (this.#isJoining) {
       return rejection(
-        `the join token of ${own} is not for the cluster of '${peer.id}': create one there ` +
-          'with `holdfast member token`',
+        `the join token of ${own} is not for the cluster of '${peer.id}': correct the peers ` +
+          `of ${own}, or give it a token from \`holdfast member token\` of that cluster`,
       );
     }
     this.#options.askMembers();

@@ -157,8 +157,10 @@ export class RenewableTls implements TlsOptions {
   #faultOfNames(present: X509Certificate, next: X509Certificate, owner: Owner): string | undefined {
     const { id, address, isReplica = false } = owner;
     if (isReplica && this.ca !== undefined && !haveSameNames(present, next)) {
-      const rule = 'replicas admit only the same subject and alternative names, in the same order';
-      return `tls.cert has ${namesOf(next)}, and the present one ${namesOf(present)}: ${rule}`;
+      const rule =
+        'replicas admit only the same subject and alternative names, in the same order, so a ' +
+        'renewal cannot change them: reissue it with the present names';
+      return `tls.cert has the names ${namesOf(next)} instead of ${namesOf(present)}; ${rule}`;
     }
     const hosts = [hostOf(address), this.serverName].filter((host) => host !== undefined);
     const lacking =

@@ -31,7 +31,7 @@ const MAX_ASKING_FACTOR = 1024;
 const TOO_EARLY: Rejection = { code: 'no-leader', reason: 'it is still opening its store' };
 const NO_OFFERS: Rejection = {
   code: 'configuration-mismatch',
-  reason: 'it has fixed peers: restart it with `discover` on its present store',
+  reason: 'that node runs with the option `peers`: restart it with `discover` instead, on its data',
 };
 
 /**
@@ -118,9 +118,9 @@ export class TcpTransport implements Transport {
       members: () => handlers.members?.() ?? {},
       askMembers: () => this.#askMembersSoon(),
       reliesOnToken: (id, madeBy) => {
-        const remedy = `give it a certificate that names it before ${madeBy} leaves the cluster`;
+        const remedy = `give ${id} a certificate with its name before ${madeBy} leaves the cluster`;
         const text = `peer '${id}' still needs its join token, which ${madeBy} signed`;
-        notices.log(`token ${id}`, `${text}: ${remedy}`);
+        notices.log(`token ${id}`, `${text}: ${remedy}, which invalidates the token`);
       },
     });
     const guarded = this.#guard(handlers, verifier);

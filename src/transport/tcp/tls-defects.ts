@@ -39,7 +39,9 @@ export function widenedTrust(ca: string): string | undefined {
   const all = certificatesIn(ca);
   const names = intermediateAnchors(all).map(({ subject }) => subject);
   if (names.length === 0 || !all.some((one) => one.checkIssued(one))) return undefined;
-  const effect = 'without its root: that CA is trusted until it expires, so remove it if unwanted';
+  const effect =
+    'without its root. Certificates from this intermediate CA are trusted all the same: if you ' +
+    'do not want that, remove it from tls.ca';
   return oneLine(`tls.ca has the intermediate CA (${names.join('; ')}) ${effect}`);
 }
 
@@ -96,7 +98,10 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
     } else if (error !== undefined && !isExplained) {
       const kind = error.code === 'INVALID_PURPOSE' ? role : 'rejected';
       const text = `tls.cert fails a handshake as a ${role}: ${oneLine(error.message)}`;
-      defects.set(kind, `${text}; ${kind === role ? reissue : 'check it with `openssl verify`'}`);
+      defects.set(
+        kind,
+        `${text}; ${kind === role ? reissue : 'check it with `openssl verify`, and replace it'}`,
+      );
     }
   }
   if (errors === undefined) {
