@@ -90,7 +90,7 @@ async function loginError(options: ConnectOptions): Promise<HoldfastError | unde
 }
 
 function warnOfMisreading(origin: string): void {
-  const rule = 'was stored with a byte order mark or in a wrong encoding';
+  const rule = 'works, but the cluster has it with a byte order mark or in a wrong encoding';
   const remedy = 'set it again with `holdfast user password`';
   process.stderr.write(`warning: the password ${origin} ${rule}: ${remedy}\n`);
 }

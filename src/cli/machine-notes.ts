@@ -37,8 +37,8 @@ export function machineNote(machine: MachineReport): string {
         'see docs/operators/runbooks/diverged-machine.md',
     waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
     lacksHandler
-      ? `machine ${name}: no handler for the pending effects (${effects}), its queued side ` +
-        "effects: register one with the state machine's `effects` method on every node"
+      ? `machine ${name}: no handler for the pending effects (${effects}): register a handler ` +
+        "for these side effects with the state machine's `effects` method on every node"
       : '',
     isOld(machine)
       ? `machine ${name}: a side effect has waited for ${waitText(machine)} to be carried out: ` +

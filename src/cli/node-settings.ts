@@ -14,7 +14,8 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
     const text = pair.slice(at + 1).trim();
     const value = text === 'true' ? true : text === 'false' ? false : Number(text);
     if (at <= 0 || text === '' || Number.isNaN(value)) {
-      throw usageError(`${where}: '${pair}' is not name=number, name=true or name=false`);
+      const rule = 'name=number, name=true or name=false; a number takes no unit';
+      throw usageError(`${where}: '${pair}' is not ${rule}`);
     }
     const problem = ambiguousNumberError(text);
     if (problem !== undefined) throw usageError(`${where}: ${problem}`);
@@ -31,7 +32,7 @@ export function ambiguousNumberError(typed: string): string | undefined {
   const text = typed.trim();
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;
   const whole = text.replace('.', '');
-  return `'${text}' may mean ${whole} or a decimal fraction: write ${whole}, or ${text}0`;
+  return `'${text}' may mean ${whole} or a fraction: write ${whole}, or ${text}0 for the fraction`;
 }
 
 /** Writes a parsed value as text again, in a form that is not ambiguous: 80.125 is `80.1250`. */

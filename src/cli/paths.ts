@@ -26,7 +26,7 @@ export function expandedPath(origin: string, path: string, warn: Warn = toStderr
     return path;
   }
   if (meant !== undefined) return meant;
-  const remedy = 'write the plain path, or create it first if that really is its name';
+  const remedy = 'write the plain path (such a name is taken literally only if it exists)';
   throw usageError(`${origin}: ${description}, which cannot be resolved here: ${remedy}`);
 }
 
@@ -56,7 +56,8 @@ export function resolvePaths(command: Command): void {
   }
   for (const [at, argument] of command.registeredArguments.entries()) {
     const usage = `<${argument.name()}>`;
-    if (takesPath(usage)) command.processedArgs[at] = resolved(usage, command.processedArgs[at]);
+    const origin = `the ${argument.name()} argument`;
+    if (takesPath(usage)) command.processedArgs[at] = resolved(origin, command.processedArgs[at]);
   }
 }
 

@@ -109,7 +109,6 @@ export async function findPointInTime(
  */
 export function noteUnknown(date: PointInTime | undefined): void {
   if (date === undefined || date.revision > date.timeline.knownAfter) return;
-  const { knownAfter } = date.timeline;
-  const rule = 'Client names may be missing: the node that responded started at revision';
-  process.stderr.write(`${rule} ${knownAfter}, and knows none for sessions that ended earlier.\n`);
+  const rule = 'Client names may be missing: the node that responded does not know the names';
+  process.stderr.write(`${rule} of sessions that ended before its last start.\n`);
 }

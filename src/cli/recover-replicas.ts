@@ -39,11 +39,11 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
     const { clusterId, survivors, silent } = findings;
     const { id: furthest, endpoint } = survivors[0]!;
     if (abandon !== undefined && abandon !== clusterId) {
-      const text = `--abandon is '${abandon}', but the replicas belong to ${clusterId}`;
+      const text = `--abandon is '${abandon}', but the cluster's full id is ${clusterId}`;
       throw usageError(`${text}. Nothing was changed: run it without --abandon to see their state`);
     }
     if (format !== 'json') for (const line of consequences(findings)) printLine(line);
-    const successor = abandon && (await recoverAt((id) => ask(endpoint, id), abandon));
+    const successor = abandon && (await recoverAt((id) => ask(endpoint, id), abandon, furthest));
     if (format === 'json') {
       const logs = survivors.map(({ id, address, node }) => {
         return { id, address, term: node?.lastTerm, index: node?.lastIndex };
@@ -84,15 +84,17 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
     const remedy =
       'Give the clusterName as --cluster, and with TLS the certificate of the replicas';
     const none = ': there is nothing to recover here. Check --discover or --endpoints';
-    const text = silent.length === 0 ? none : `. No response from ${silent.join(', ')}. ${remedy}`;
+    const text = silent.length === 0 ? none : `. Could not ask ${silent.join(', ')}. ${remedy}`;
     const message = `no replica that responds belongs to a cluster${text}`;
     throw new HoldfastError('configuration-mismatch', message);
   }
   for (const [at, one] of results) {
     // It may be a member with fixed peers, and lead.
     if (!('reason' in one) || !one.isRejected || one.isVacant === true) continue;
-    const remedy = 'Stop it, or leave it out with --endpoints. Nothing was changed';
-    const text = `${at} is running, and may be serving the cluster (${one.reason}). ${remedy}`;
+    const remedy =
+      'Stop it before a recovery. Only if it belongs to another cluster, leave it out with ' +
+      `--endpoints. Nothing was changed (it rejected this command with: ${one.reason})`;
+    const text = `${at} is running, and may be serving the cluster. ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
   }
   for (const one of survivors) {
@@ -108,7 +110,8 @@ function obstacle(replica: OfferResponse, clusterId: string): string | undefined
   const { node, placement, startId, known } = replica;
   if (node?.isLeader === true || placement) return `leads, ${NOT_NEEDED}`;
   if (startId === undefined) {
-    return `is stopping: repeat this once it has ended. If it runs release 0.4.0, ${BY_BACKUP}`;
+    const old = 'or runs release 0.4.0, which cannot recover';
+    return `is stopping, ${old}: repeat this once it has exited; for 0.4.0, ${BY_BACKUP}`;
   }
   if (known[0]) return `follows the leader at ${known[0].address}, ${NOT_NEEDED}`;
   if (node?.voters === 0 || replica.clusterId === '') return 'is starting: repeat the command';
@@ -128,7 +131,7 @@ function consequences({ survivors, silent }: Findings): string[] {
     ...silent.map((one) => `no response from ${one}: keep it stopped until the recovery ends`),
     node === undefined
       ? 'a recovery loses all data and disables authentication: no survivor holds the data. ' +
-        'Consider a backup'
+        `To restore a backup instead, ${BY_BACKUP}`
       : `a recovery begins with the data of ${id}, and loses acknowledged writes that it lacks`,
     'all sessions and locks end. A holder that is cut off may not notice that until its TTL ends',
   ];
@@ -138,6 +141,7 @@ function consequences({ survivors, silent }: Findings): string[] {
 async function recoverAt(
   ask: (abandon?: string) => Promise<OfferResult>,
   clusterId: string,
+  id: string,
 ): Promise<string> {
   let result = await ask(clusterId);
   for (const untilMs = performance.now() + RECOVERY_MS; performance.now() < untilMs;) {
@@ -152,12 +156,12 @@ async function recoverAt(
       const text = `${result.id} did not start the recovery, because it sees a leader or was busy`;
       throw new HoldfastError(
         'configuration-mismatch',
-        `${text}: check \`holdfast status\`, and repeat`,
+        `${text}: repeat the command only if \`holdfast status\` shows no leader`,
       );
     }
   }
   const why = 'reason' in result ? result.reason : 'it is not the leader yet';
-  const remedy = "run `holdfast status`, and read the replica's log";
-  const text = `the recovery may or may not have happened (${why}): ${remedy}`;
+  const remedy = 'read its log, and run `holdfast recover` without --abandon to see the state';
+  const text = `the recovery at ${id} may or may not have happened (${why}): ${remedy}`;
   throw new HoldfastError('timeout', text, { outcome: 'unknown' });
 }

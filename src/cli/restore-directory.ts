@@ -69,7 +69,7 @@ export async function restoreInto(
   });
   if (storeKindsIn(data).every((one) => one === kind)) return restored;
   await store.destroy();
-  throw notEmpty(flags.data, ', since a node created a store there during the restore');
+  throw notEmpty(flags.data, '. Nothing was restored, since a node started there meanwhile');
 }
 
 async function opens(store: LogStore): Promise<boolean> {
@@ -145,7 +145,7 @@ const CONTENT_CODES: ReadonlySet<unknown> = new Set(['ENOTEMPTY', 'EEXIST']);
  * when a supervisor keeps restarting the node.
  */
 function startedMeanwhile(data: string, kept: string): HoldfastError {
-  const steps = `delete ${data}, move ${kept} back to its place, and try again`;
+  const steps = `delete ${data}, move ${kept} (the old data) back to its place, and try again`;
   const remedy = `stop the node and its supervisor, ${steps}`;
   return new HoldfastError('data-directory', `a node was started on ${data} meanwhile: ${remedy}`);
 }

@@ -48,7 +48,7 @@ export function usualStoreKind(directory: string | undefined): DurableKind {
 export function durableKind(text: string | undefined, directory: string): DurableKind {
   const kind = text === undefined ? usualStoreKind(directory) : parseStoreKind(text);
   if (kind !== 'memory') return kind;
-  throw usageError('--store memory persists nothing: choose sqlite, level or file');
+  throw usageError('the memory store persists nothing: choose sqlite, level or file');
 }
 
 /** @throws ExitError for a node that would have no data directory */
@@ -73,7 +73,7 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
   const kinds = storeKindsIn(directory);
   if (kinds.length > 1) {
     const found = `'${directory}' holds the data of a ${kinds.join(' store and of a ')} store`;
-    const remedy = 'run `holdfast change-store` again, with the kind to keep as --to';
+    const remedy = 'run `holdfast change-store` again, with either kind as --to';
     throw new HoldfastError(
       'data-directory',
       `${found}, since change-store was interrupted: ${remedy}`,
@@ -88,11 +88,11 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
     );
   }
   if (kinds.length === 0 && existsSync(join(directory, STORE_MARKER))) {
-    const names = `${STORE_NAMES.file} (FileLogStore) or ${STORE_NAMES.level} (LevelLogStore)`;
+    const { file, level } = STORE_NAMES;
     throw new HoldfastError(
       'data-directory',
-      `'${directory}' is the store of an embedded node: move it into an empty directory under ` +
-        `the name ${names}, and give that directory with --data`,
+      `'${directory}' is the store of an embedded node: move it to DIR/${file} if its program ` +
+        `used FileLogStore, or to DIR/${level} for LevelLogStore, and give the new DIR as --data`,
     );
   }
   makeDirectory(directory);

@@ -163,7 +163,7 @@ export function runUnderLock(
 }
 
 function lockLost(reason: unknown): ExitError {
-  const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
+  const why = reason instanceof Error ? errorLine(reason) : 'the lock was not renewed in time';
   const text = `the lock is lost, so the command was killed: ${why}`;
   return new ExitError(EXIT.unknown, `${text}. Check how far the command got before you rerun it`);
 }

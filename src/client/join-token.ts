@@ -23,8 +23,9 @@ export async function joinToken(id: string, options: ConnectOptions): Promise<st
   const named = nodeIdSchema.safeParse(id);
   if (!named.success) throw new HoldfastError('invalid-argument', named.error.issues[0]!.message);
   if (options.tls?.cert === undefined || options.tls.key === undefined) {
-    const rule = "a join token is signed with a member's key: give its certificate and key";
-    throw new HoldfastError('invalid-argument', rule);
+    const remedy = 'give the certificate and key of an existing node (--tls-cert, --tls-key)';
+    const text = `a join token is signed with a member's key: ${remedy}`;
+    throw new HoldfastError('invalid-argument', text);
   }
   const { clusterId, members } = await statusIn(options);
   const { cert = '', key = '' } = readTls(options.tls);

@@ -243,7 +243,7 @@ export class TrackedConnection {
     }
     if (this.heap.bytes <= heap.maxBytes / 2) return undefined;
     const use = `this client uses ${this.heap.bytes} bytes of the node's heap`;
-    return `${use}, the limit for one client: end some of its watches or requests first`;
+    return `${use}, the limit for one client`;
   }
 
   /** Updates the connection's use of the budgets. */

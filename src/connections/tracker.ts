@@ -33,7 +33,7 @@ const LINES_FOR_CLIENTS = 5;
 /** The next step in the warning about a forced close. Other causes are missed deadlines. */
 const REMEDIES: Partial<Record<DisconnectCause, string>> = {
   memory: 'if this repeats, make clients read faster or request less at once',
-  capacity: 'if this repeats, find the program that opens many connections',
+  capacity: 'if this repeats, find the program that opens many connections, or raise the limit',
   protocol: 'if this repeats, check the port, security settings and release of the other side',
   certificate: 'the other side can connect again with a valid certificate',
 };

@@ -76,9 +76,7 @@ export async function backupStore(options: StoreBackupOptions): Promise<StoreBac
     return { clusterId, node, address, members: ids, term, index, revision, bytes };
   } catch (error) {
     if (!(error instanceof WrongProgramError)) throw error;
-    const remedy =
-      'in a program that has these state machines, call `backupStore` with its `machines`, ' +
-      'and then `restoreBackup`';
+    const remedy = 'give `backupStore` the same `machines` option that the nodes start with';
     throw new HoldfastError('wrong-version', `${error.lack}: ${remedy}`, { cause: error });
   } finally {
     await store.close();

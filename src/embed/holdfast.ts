@@ -265,8 +265,8 @@ function hasThread(options: object): options is ThreadOptions {
   const other = Object.keys(given).find((name) => !THREAD_NAMES.has(name));
   if (other === undefined) return true;
   const rule =
-    'only registry, log, signal and shutdown can be combined with it. Pass the other options ' +
-    'to Holdfast.serveThread';
+    'only registry, log, signal and shutdown go with thread. Pass the other options ' +
+    'to Holdfast.serveThread, in the worker';
   throw new HoldfastError('invalid-argument', `${other} cannot be used with thread: ${rule}`);
 }
 
@@ -299,7 +299,7 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
   const { stateMachine, registry, ...others } = options;
   const isRegistry = stateMachine === undefined;
   if (!isRegistry && options.machines !== undefined) {
-    const rule = 'stateMachine replaces the registry: pass all state machines in `machines`';
+    const rule = 'use only one: leave stateMachine out, and pass all state machines in `machines`';
     throw new HoldfastError('invalid-argument', `machines and stateMachine: ${rule}`);
   }
   checkKnownOptions(what, options, isRegistry ? REGISTRY_NAMES : MACHINE_NAMES);

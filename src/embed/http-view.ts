@@ -66,7 +66,8 @@ export function machineView(
       const own = report();
       const members = own.members.map(({ id, address }): MemberReport => {
         if (id === own.id) return { id, address, status: own };
-        return { id, address, problem: 'it serves no clients: query it at its own port' };
+        const problem = `${own.id} cannot ask other nodes for their status: ask ${id} over HTTP`;
+        return { id, address, problem };
       });
       return Promise.resolve(members);
     },

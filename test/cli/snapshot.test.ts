@@ -128,7 +128,7 @@ test('[CLI-123] restore rejects a directory in use and invalid options', async (
   const free = join(directory, 'free');
   await rejected(
     2,
-    /--store memory persists nothing/,
+    /the memory store persists nothing/,
     ...restore,
     free,
     ...peers,

@@ -134,7 +134,7 @@ test('[TREE-59] a member with the same keys and another state machine has diverg
     machines: () => Promise.resolve(compared),
   });
   assert.equal(shown(found), 'true a equal b diverged c equal');
-  assert.equal(found.members[1]?.note, 'its keys match those of a');
+  assert.equal(found.members[1]?.note, 'its keys match those of a, but its state machines differ');
   assert.deepEqual(found.machines, { differences: [DIFFERENCE], hasMore: false, note: '' });
 });
 

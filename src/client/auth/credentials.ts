@@ -85,7 +85,7 @@ class PasswordCredentials implements Credentials {
 
   keysFor(hash: PasswordHash | undefined): Promise<LoginKeys> {
     if (hash === undefined)
-      return Promise.reject(new Error('the node sent no password salt: check the endpoint'));
+      return Promise.reject(new Error('its authentication response lacks the password salt'));
     const shown = JSON.stringify([...hash.salt, hash.log2N, hash.blockSize, hash.parallelism]);
     if (this.#kept?.hash === shown) return this.#kept.keys;
     const keys = this.#hash(hash);

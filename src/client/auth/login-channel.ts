@@ -179,7 +179,7 @@ class LoginChannel implements Channel, EndpointEvents {
     }
     const result = responseIn(response);
     if (result === undefined)
-      this.#fail('its authentication response is malformed: check the endpoint');
+      this.#fail('its authentication response is malformed (an incompatible release?)');
     else if (result.type === 'accepted') this.#accepted(result.proof);
     else if (this.#credentials.method !== 'actFor') void this.#prove(result, this.#credentials);
   }
@@ -188,7 +188,8 @@ class LoginChannel implements Channel, EndpointEvents {
     if (this.#credentials.method === 'actFor') return this.#ready('ready');
     const proven = this.#proven;
     if (proven === undefined || !isNodesProof(proof, proven.keys, proven.terms)) {
-      this.#fail('the server failed mutual authentication: check the endpoint', 'wrong-cluster');
+      const why = 'it may be an impostor, so check that this address is a node of your cluster';
+      this.#fail(`the server failed mutual authentication: ${why}`, 'wrong-cluster');
       return;
     }
     this.#credentials.accepted();

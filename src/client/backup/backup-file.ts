@@ -53,7 +53,7 @@ export async function saveBackup(
 }
 
 function existing(file: string): HoldfastError {
-  const text = `'${file}' exists already: choose another name, or use force to replace it`;
+  const text = `'${file}' exists already: choose another name, or replace it with force (--force)`;
   return new HoldfastError('invalid-argument', text);
 }
 

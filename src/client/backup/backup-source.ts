@@ -42,7 +42,7 @@ export async function withSource<T>(
     }
     return await read({ isOfEtcd, bytes, file: isFile && !isGzip ? source : undefined });
   } catch (cause) {
-    const name = isPath ? `'${source}'` : 'the bytes';
+    const name = isPath ? `'${source}'` : 'input';
     if (cause instanceof HoldfastError) {
       throw new HoldfastError(cause.code, `${name}: ${cause.message}`, { cause });
     }
@@ -108,6 +108,6 @@ async function* gunzipped(packed: AsyncIterable<Uint8Array>): AsyncGenerator<Uin
     throw new HoldfastError('corrupt-data', text, { cause });
   }
   if (bytes <= maxBytes) return;
-  const rule = `an unzipped backup may fill half of the memory, ${Math.floor(maxBytes / MIB)} MiB`;
-  throw new HoldfastError('too-large', `${rule}, and this one is larger: unpack it with ${byHand}`);
+  const rule = `unzipped, it exceeds half of the memory (${Math.floor(maxBytes / MIB)} MiB)`;
+  throw new HoldfastError('too-large', `${rule}: unpack it to disk first, with ${byHand}`);
 }

@@ -8,7 +8,7 @@ const OTHERS: readonly (readonly [RegExp, string])[] = [
   [/^$/, 'empty, too short to be a backup: check the exit code of the command that wrote it'],
   [/^(\xff\xfe|\xfe\xff)/, `UTF-16 text, as from \`>\` in Windows PowerShell, ${SAVE_AGAIN}`],
   [/^(\xef\xbb\xbf)?\s*</, 'HTML or XML, such as the error page of a download: download it again'],
-  [/^(\xef\xbb\xbf)?\s*[{[]/, 'like JSON: `holdfast import` reads exported keys'],
+  [/^(\xef\xbb\xbf)?\s*[{[]/, 'JSON, not a backup: load exported keys with `holdfast import`'],
   [/^(\xef\xbb\xbfHF|.{1,19}\xef\xbf\xbd)/s, `converted to UTF-8 text, ${SAVE_AGAIN}`],
   [/^(SEZCQUNLV|H4sI|A{11}EA{9}O3aDO)/, 'base64: decode it with `base64 -d FILE > decoded`'],
   [/^(age-encryption|Salted__|-+BEGIN (AGE|PGP))/, 'encrypted: decrypt it first'],

@@ -294,7 +294,7 @@ export class RegistryCalls {
   #withHint(message: string, { holder }: ErrorFields): string {
     if (holder === undefined || this.sessions.find(holder) === undefined) return message;
     const remedy = `to write as its holder, pass { session: ${holder} }`;
-    return `${message}, which this client opened: ${remedy}`;
+    return `${message}. This client opened that session: ${remedy}`;
   }
 
   /** Releases a command's sequence number: no further attempt will use it. */

@@ -29,6 +29,7 @@ export interface QueuedWrite {
 }
 
 const NONE: readonly Numbered[] = [];
+const SEE_OUTCOME = ": it was not applied, unless this error's `outcome` is 'unknown'";
 
 /** A position in the queue. One without a write is reserved for a later call. */
 export class Place {
@@ -261,7 +262,7 @@ export class WriteQueue {
   #limitWait(place: Place): void {
     const write = place.write!;
     const { deadlineMs, signal } = write.deadline;
-    const abort = (): void => write.giveUp(abortError(signal!, 'the write'));
+    const abort = (): void => write.giveUp(abortError(signal!, 'the write', SEE_OUTCOME));
     if (signal?.aborted === true) return abort();
     const timeout = new Alarm(deadlineMs, () => write.giveUp(notSentInTime()));
     this.#deadlines.add(timeout);

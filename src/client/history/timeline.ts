@@ -10,6 +10,7 @@ import type { RevisionDate, Timeline } from '../api/history.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { show } from '../values/arguments.ts';
 import { reader } from './past-reads.ts';
 
 export async function timeline(calls: RegistryCalls, options: ReadOptions): Promise<Timeline> {
@@ -53,7 +54,10 @@ class ClientTimeline implements Timeline {
   async revisionAt(date: Date | number): Promise<number> {
     const ms = Number(date);
     if (!Number.isFinite(ms)) {
-      throw new HoldfastError('invalid-argument', `date is ${String(date)}: a Date is expected`);
+      throw new HoldfastError(
+        'invalid-argument',
+        `date is ${show(date)}: pass a valid Date object`,
+      );
     }
     if (ms < this.oldest.date.getTime()) throw tooEarly(this.oldest);
     const time = Math.max(0, Math.floor(timeAt(this.#clock, ms)));

@@ -69,7 +69,7 @@ export function explainLevel(host: JobsHost, error: unknown): never {
   if (!(error instanceof HoldfastError) || !BELOW_LEVEL.has(error.code)) throw error;
   if (host.hasLevel() && error.code !== 'no-such-machine') throw error;
   const level = levelFor('jobs');
-  const rule = `jobs need cluster level ${level}, and so all nodes on ${releaseOf(level)}`;
+  const rule = `jobs need cluster level ${level}: every node must run ${releaseOf(level)} or later`;
   const text = `${rule}. \`holdfast level\` shows what the cluster waits for`;
   throw new HoldfastError('wrong-version', text, { outcome: error.outcome });
 }

@@ -51,8 +51,8 @@ export class ClientJobs implements Jobs {
     handler: (run: JobRun) => unknown,
     ...more: unknown[]
   ): void {
-    if (more.length > 0)
-      throw invalid("put options beside the cron expression: { cron: '0 2 * * *', timeZone }");
+    const form = 'cron(name, { cron: expression, timeZone }, handler)';
+    if (more.length > 0) throw invalid(`put options beside the cron expression: ${form}`);
     this.worker.add(cronSettings(name, when, handler));
   }
 
@@ -166,7 +166,7 @@ export class ClientJobs implements Jobs {
     this.#hasCheckedStore = true;
     const warn = (isLost: boolean): void => {
       const fact = `the waiting jobs of ${queue} and other queues are lost if all nodes stop`;
-      const remedy = 'To keep them, use a FileLogStore on a disk that outlives the process';
+      const remedy = 'To keep them, give each node a `store` on a lasting disk, like FileLogStore';
       if (isLost || this.isEphemeral) this.#host.environment.warn?.(`${fact}. ${remedy}`);
     };
     this.#host.isInMemory().then(warn, () => (this.#hasCheckedStore = false));

@@ -135,5 +135,5 @@ function reasonOf(error: unknown): string {
     const parts = [message, cause ?? errors?.[0]].filter(Boolean);
     return parts.length === 0 ? inspect(error, { depth: 1 }) : parts.map(messageOf).join(': ');
   };
-  return callGuarded('a getter of an error', describe) ?? messageOf(error);
+  return callGuarded("reading the message of a job's error", describe) ?? messageOf(error);
 }

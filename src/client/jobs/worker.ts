@@ -100,8 +100,8 @@ export class JobWorker {
   /** Aborts the present runs for a stop, by default each after the `drain` of its queue. */
   abortIn(delayMs: number | undefined): void {
     for (const run of this.#runs) {
-      const abort = (): void =>
-        run.abort(new HoldfastError('stopped', 'the process is stopping'), true);
+      const text = 'the process is stopping: end the handler. The job returns to its queue';
+      const abort = (): void => run.abort(new HoldfastError('stopped', text), true);
       const ms = delayMs ?? run.owner.settings.drainMs;
       this.#cancelAborts.push(this.#host.environment.setTimer(ms, abort));
     }

@@ -73,13 +73,15 @@ export class ClusterPin {
     if (!this.isBound || clusterId === this.#clusterId) return undefined;
     if (this.#formerIds.includes(clusterId)) {
       const reason = `it belongs to the cluster ${clusterId}, which a restore has replaced`;
-      return { reason: `${reason} by ${this.#clusterId}: stop this node`, code: 'wrong-cluster' };
+      const remedy = "stop that node, and use the new cluster's endpoints";
+      return { reason: `${reason} by ${this.#clusterId}: ${remedy}`, code: 'wrong-cluster' };
     }
     if (clusterName === this.#clusterName && this.#isSuccessor(clusterId)) {
       return this.isClusterLost ? undefined : { reason: OF_RESTORED_CLUSTER, code: undefined };
     }
     const found = `this is cluster '${clusterName}' with id ${clusterId}`;
-    const reason = `${found}, not ${this.#clusterId}; open a new client to use it`;
+    const remedy = 'check the endpoints, or open a new client to use this other cluster';
+    const reason = `${found}, not ${this.#clusterId}, which this client is bound to; ${remedy}`;
     return { reason, code: 'wrong-cluster' };
   }
 

@@ -364,9 +364,8 @@ export class Connector {
     this.#leaderlessSince = Infinity;
     this.#lookup.close();
     this.#options.events.restored(restored.clusterId);
-    for (const connection of this.#all) {
-      if (connection !== restored) connection.close('its cluster was replaced by a restored one');
-    }
+    const reason = 'this client has moved to the cluster that was restored from a backup: retry';
+    for (const connection of this.#all) if (connection !== restored) connection.close(reason);
   }
 
   /**

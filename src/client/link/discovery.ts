@@ -43,7 +43,7 @@ export function localPortsOf(discover: Discover): LocalPorts | undefined {
 
 /** @throws HoldfastError `invalid-argument` */
 export function discoveryOf(discover: Discover): Discovery {
-  if (typeof discover === 'function') return async () => checked(await discover());
+  if (typeof discover === 'function') return async () => checked(await discover(), true);
   const local = localPortsOf(discover);
   if (local !== undefined) return discoveryOf(local.addresses);
   if (typeof discover !== 'string') {
@@ -95,7 +95,7 @@ function checkedResolver(server: string): Resolver {
   try {
     return resolverAt(server);
   } catch {
-    throw invalid(`discover: the DNS server '${oneLine(server, 100)}' is not an IP address`);
+    throw invalid(`discover: the DNS server '${oneLine(server, 100)}' is not IP or IP:PORT`);
   }
 }
 
@@ -109,7 +109,9 @@ async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
   }
 }
 
-function checked(addresses: unknown): readonly string[] {
+function checked(addresses: unknown, isReturned = false): readonly string[] {
+  if (isReturned && !Array.isArray(addresses))
+    throw invalid(`the discover function returned ${typeof addresses}, not a list of host:port`);
   if (!Array.isArray(addresses)) throw invalid(`${RULE} that returns such a list`);
   for (const address of addresses) {
     const shown = `discover: '${oneLine(String(address), 100)}'`;

@@ -95,7 +95,8 @@ export class Endpoints {
     this.#discoverFromMs = nowMs + DISCOVERY_TIMEOUT_MS;
     try {
       const found = await this.#discovery();
-      this.discoveryFault = found.length === 0 ? 'it lists no address' : undefined;
+      const none = 'the DNS name or function gave no address (a wrong name, or no replica yet?)';
+      this.discoveryFault = found.length === 0 ? none : undefined;
       if (found.length > 0) this.#discovered = found;
     } catch (error) {
       this.discoveryFault = messageOf(error);

@@ -100,8 +100,7 @@ export class MemberCalls {
     deadline: CallDeadline,
   ): Promise<LinkResult> {
     const { signal } = deadline;
-    if (this.#closed)
-      throw new HoldfastError('closed', 'this registry is closed: use a new client');
+    if (this.#closed) throw new HoldfastError('closed', 'this client is closed: use a new one');
     if (signal?.aborted === true) throw abortError(signal, 'the call');
     const timeoutMs = this.#leftMs(deadline);
     try {
@@ -110,7 +109,11 @@ export class MemberCalls {
       if (!(error instanceof HoldfastError) || error.code === 'aborted') throw error;
       const { code, message, outcome, fields, cause } = error;
       const who = code === 'connection-lost' ? `${id} cannot be reached` : id;
-      throw new HoldfastError(code, `${who}: ${message}`, { outcome, fields, cause });
+      const text =
+        this.#closed && code === 'connection-lost'
+          ? `this client was closed during a call to ${id}: check the result with a new client`
+          : `${who}: ${message}`;
+      throw new HoldfastError(code, text, { outcome, fields, cause });
     }
   }
 

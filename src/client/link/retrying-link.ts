@@ -385,9 +385,9 @@ export class RetryingLink implements Link {
     const within = `within ${Math.ceil(call.call.timeoutMs)} ms`;
     if (this.#waiting.has(call)) {
       const tried = withRemedy(this.#connector.describe(), ...this.#connector.rejections());
-      const remedy = tried.includes(OF_RESTORED_CLUSTER)
-        ? 'once the original is stopped for good, open a new client to use the restored one'
-        : 'check the endpoints, and that the nodes run';
+      const remedy =
+        REMEDIES.find(([reason]) => tried.includes(reason))?.[1] ??
+        'check the endpoints, and that the nodes run';
       const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
       return new HoldfastError('connection-lost', text);
     }
@@ -405,6 +405,17 @@ export class RetryingLink implements Link {
     );
   }
 }
+
+/** The next step if no endpoint was reached, by a part of the reasons. */
+const REMEDIES = [
+  [
+    OF_RESTORED_CLUSTER,
+    'once the original is stopped for good, open a new client to use the restored one',
+  ],
+  ['the password callback', 'correct the function that is given as `password`'],
+  ['the discover function', 'correct that function'],
+  ['discover: ', 'check `discover`, and that the nodes run'],
+] as const;
 
 /**
  * Whether a request is a write too large to retry on another node before its full timeout. On a

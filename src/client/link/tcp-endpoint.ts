@@ -188,19 +188,21 @@ class TcpEndpoint implements Channel {
    * are that only one side uses TLS, or that the node is overloaded.
    */
   #tlsHint(): string {
-    const tlsQuestion =
+    const tls =
       this.#options.tls === undefined
-        ? 'uses TLS? Then this client needs certificates, too;'
+        ? 'uses TLS? Then give this client tls.ca or --tls-ca.'
         : 'does not use TLS?';
-    const crowded = 'a node with too many new clients at once, or without free file descriptors?';
-    return ` (a port that ${tlsQuestion} ${crowded})`;
+    const crowded = 'the node may have too many new clients at once, or no free file descriptors';
+    return ` (is it a port that ${tls} If not, ${crowded})`;
   }
 
   /** Handles a failure to connect or to agree on TLS. */
   #connectFailed(socket: Socket, error: Error): void {
     const reason = failureText(error);
     const untrusted = socket instanceof TLSSocket && socket.authorizationError;
-    if (untrusted) this.#end(`its certificate is not trusted: ${reason}`, 'wrong-certificate');
+    const check = "check the node's certificate and its chain against this client's CA";
+    if (untrusted)
+      this.#end(`its certificate is not trusted: ${reason} (${check})`, 'wrong-certificate');
     else if (error.message.includes(ENDED_EARLY)) this.#end(reason + this.#tlsHint());
     else this.#end(reason);
   }
@@ -211,7 +213,7 @@ class TcpEndpoint implements Channel {
       welcome = decodeClientWelcome(payload, version);
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
-      this.#end(`malformed handshake response: ${error.message}; check the endpoint`);
+      this.#end(`malformed handshake response: ${error.message} (an incompatible release?)`);
       return;
     }
     const rejection = this.#options.pin?.check(welcome);
@@ -239,7 +241,8 @@ class TcpEndpoint implements Channel {
     if (this.#closed) return;
     if (frame.kind === FrameKind.ping || frame.kind === FrameKind.pong) return;
     if (frame.kind !== RESPONSE_FRAME) {
-      throw new WireError('unexpected-frame', `unexpected frame of kind ${frame.kind} from a node`);
+      const remedy = 'check that client and node run compatible releases';
+      throw new WireError('unexpected-frame', `unexpected frame of kind ${frame.kind}; ${remedy}`);
     }
     const response = decodeResponse(frame.head);
     if (this.#unbound !== undefined) this.#bindBy(response, this.#unbound);
@@ -259,7 +262,7 @@ class TcpEndpoint implements Channel {
     if (!pin.isBound) return;
     this.#unbound = undefined;
     if (pin.clusterId !== welcome.clusterId)
-      this.#end('the client has switched to another cluster');
+      this.#end('the endpoints belong to different clusters: list the nodes of only one');
   }
 
   #end(reason: string, code?: RejectionCode): void {

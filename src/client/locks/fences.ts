@@ -134,7 +134,10 @@ export class Fences {
         fence.wasPut = true;
         continue;
       }
-      other.removal ??= new HoldfastError('not-held', `granted again as token ${fence.token}`);
+      other.removal ??= new HoldfastError(
+        'not-held',
+        `this client got it again, as token ${fence.token}`,
+      );
       if (!other.isBinding) this.#endHolds(other);
     }
     return fence;

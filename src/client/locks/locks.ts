@@ -174,7 +174,7 @@ export class Locks implements HoldHost {
     const entering = this.claims.enter(name, acting.session);
     const timeoutMs = deadlineMs - environment.now();
     const cancel = environment.setTimer(timeoutMs, () => {
-      const text = `the cluster has not confirmed the last release of lock '${textOf(name)}'`;
+      const text = `the cluster has not confirmed this client's release of lock '${textOf(name)}'`;
       const remedy = 'see `holdfast status`, and try again';
       end.end(new HoldfastError('timeout', `${text} within ${Math.ceil(timeoutMs)} ms: ${remedy}`));
     });
@@ -214,7 +214,7 @@ export class Locks implements HoldHost {
     const { name, session, token } = place;
     if (this.#calls.sessions.isLeftToCluster(session)) {
       const lost = `lock '${textOf(name)}' was lost with session ${session}`;
-      const message = `${lost}: the cluster releases it after the session's TTL and the lock-delay`;
+      const message = `${lost}: the cluster releases it by itself, after the TTL and its lockDelay`;
       return Promise.reject(new HoldfastError('session-expired', message));
     }
     const command = { type: 'unlock', name, session, token } as const;
@@ -474,8 +474,12 @@ export class Locks implements HoldHost {
 function asLoss(error: unknown, name: string): HoldfastError {
   if (error instanceof HoldfastError) return error;
   const why = error instanceof Error ? error.message : String(error);
+  const remedy = 'Stop the work under it, take it again, and report a bug if this repeats';
   const message = `lock '${name}' may be lost, since it can no longer be watched: ${why}`;
-  return new HoldfastError('internal', message, { outcome: 'unknown', cause: error });
+  return new HoldfastError('internal', `${message}. ${remedy}`, {
+    outcome: 'unknown',
+    cause: error,
+  });
 }
 
 function registryClosed(): HoldfastError {

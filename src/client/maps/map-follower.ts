@@ -86,6 +86,6 @@ function closedHere(): HoldfastError {
 
 function internal(cause: unknown): HoldfastError {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const text = `cannot watch the map for changes: ${why}; open the map again`;
+  const text = `cannot watch the map for changes: ${why}; open the map again, and report a bug`;
   return new HoldfastError('internal', text, { cause });
 }

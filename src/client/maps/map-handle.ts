@@ -184,7 +184,9 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
 
   async #detach(options: CallOptions | undefined): Promise<void> {
     const wasDropped = this.signal.aborted && this.#reason().code === 'no-such-map';
-    this.end(new HoldfastError('closed', `map '${this.name}' was detached: open it again`));
+    this.end(
+      new HoldfastError('closed', `map '${this.name}' was closed by detach(): open it again`),
+    );
     if (wasDropped) return;
     try {
       await this.#opened.opening.detach(options);

@@ -18,7 +18,9 @@ function jsonCodec(undefinedIsAbsent: boolean): Codec<unknown> {
       try {
         return encoder.encode(jsonText(value, undefinedIsAbsent));
       } catch (cause) {
-        const why = messageOf(cause);
+        const why = ArrayBuffer.isView(value)
+          ? 'it is binary data: open the map with `codec: codecs.bytes`, or use base64 text'
+          : messageOf(cause);
         throw new HoldfastError('invalid-value', `it cannot be stored as JSON: ${why}`, { cause });
       }
     },
@@ -66,7 +68,8 @@ export class MapValues<Out, In> {
     } catch (cause) {
       throw rejection(what, invalid(cause));
     }
-    return { bytes, value: this.accept(this.decode(bytes), `${what}, once encoded and decoded`) };
+    const readBack = `${what} would be invalid when read back (change the schema or \`codec\`)`;
+    return { bytes, value: this.accept(this.decode(bytes), readBack) };
   }
 
   /** Decodes and checks a stored value. Never throws, not even if the schema or codec does. */

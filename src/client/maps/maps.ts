@@ -191,7 +191,7 @@ export class Maps {
 function lateError(): HoldfastError {
   return new HoldfastError(
     'timeout',
-    'the map was still being opened or detached: try again, or raise `timeout`',
+    'opening the map, or an earlier detach() of it, timed out: try again, or raise `timeout`',
   );
 }
 

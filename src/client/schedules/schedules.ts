@@ -54,7 +54,9 @@ export function checkSchedule(when: string | ScheduleOptions): ScheduleRule {
     return rule;
   } catch (error) {
     const prefix = error instanceof HoldfastError ? '' : 'schedule: ';
-    throw new HoldfastError('invalid-argument', prefix + messageOf(error));
+    const rule = '$&: a step counts within its field, so it is 1 to 60 for minutes, for example';
+    const text = messageOf(error).replace(/no step of \d+$/, rule);
+    throw new HoldfastError('invalid-argument', prefix + text);
   }
 }
 

@@ -38,9 +38,11 @@ export class OwnSession {
    */
   async acquire(deadline: CallDeadline): Promise<ClientSession> {
     const leftMs = deadline.deadlineMs - this.#environment.now();
-    const late = 'opening a session timed out: see `holdfast status`, or raise `timeout`';
+    const unsent = 'while it waited for a session, and was not applied';
+    const late = `the call timed out ${unsent}: see \`holdfast status\`, or raise \`timeout\``;
+    const aborted = `the call was aborted by its signal ${unsent}`;
     const end = new WaitEnd()
-      .onAbortOf(deadline.signal, () => new HoldfastError('aborted', 'aborted by its signal'))
+      .onAbortOf(deadline.signal, () => new HoldfastError('aborted', aborted))
       .after(leftMs, this.#environment, () => new HoldfastError('timeout', late));
     try {
       return await this.#acquire(end);

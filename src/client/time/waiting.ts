@@ -62,9 +62,9 @@ class EndSignal implements StopSignal {
   }
 }
 
-export function abortError(signal: StopSignal, what: string): HoldfastError {
+export function abortError(signal: StopSignal, what: string, more = ''): HoldfastError {
   const cause: unknown = signal.reason;
-  return new HoldfastError('aborted', `${what} was aborted by its signal`, { cause });
+  return new HoldfastError('aborted', `${what} was aborted by its signal${more}`, { cause });
 }
 
 /**

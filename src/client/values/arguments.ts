@@ -9,7 +9,7 @@ import type { Duration } from '../api/common.ts';
  */
 export function wholeNumber(value: number, what: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  const shown = typeof value === 'string' ? String(value) : show(value);
+  const shown = typeof value === 'string' ? `the string ${show(value)}` : show(value);
   const message = `${what} is ${shown}: it must be a whole number, 0 or above`;
   throw new HoldfastError('invalid-argument', message);
 }

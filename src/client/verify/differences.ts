@@ -61,7 +61,7 @@ function describeKey(key: ByteString): string {
     case 'tableEntry':
       return `table ${name}: ${textOf(rest)}`;
     case 'edge':
-      return `table ${name}: a link or monitor of ${textOf(entryOfEdge(key).key)}`;
+      return `table ${name}: a session that monitors or links to ${textOf(entryOfEdge(key).key)}`;
     case 'notice':
       return `a notice for ${sessionName(key.slice(KIND_LENGTH, KIND_LENGTH + NUMBER_DIGITS))}`;
     case 'map':
@@ -72,7 +72,7 @@ function describeKey(key: ByteString): string {
     case 'opener':
       return `map ${name}: opened by ${sessionName(rest)}`;
     case 'events':
-      if (queueOfEvents(key)) return `queue ${queueOfEvents(key)}: the wake-up of its workers`;
+      if (queueOfEvents(key)) return `queue ${queueOfEvents(key)}: its signal to idle workers`;
       return `state machine ${name}: events${rest === '' ? '' : ` under ${textOf(rest)}`}`;
     case 'timer':
       return `state machine ${name}: timer ${rest}`;
@@ -93,7 +93,7 @@ function describeKey(key: ByteString): string {
     case 'rights':
       return 'users, roles and credentials';
     case 'treeLock':
-      return 'the lock of the hash trees';
+      return 'the internal lock that verify takes';
     default:
       return unreachable(kind);
   }
@@ -105,5 +105,5 @@ function sessionName(digits: ByteString): string {
 
 function queueEntryName(key: ByteString): string {
   const { name, session } = parseQueueKey(key)!;
-  return `the queue of lock ${textOf(name)}: session ${session}`;
+  return `lock ${textOf(name)}: session ${session} as a holder or waiter`;
 }

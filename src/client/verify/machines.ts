@@ -68,7 +68,7 @@ function merged(
 ): WithMachines {
   if (members.length === 0) return { readings };
   const all = readings.map((reading): Reading => {
-    const { hash, problem = 'it is not a member' } =
+    const { hash, problem = 'the members have changed. Verify again' } =
       members.find(({ id }) => id === reading.member.id) ?? {};
     if (hash === undefined) return notCompared(reading, problem);
     return reading.type === 'read' ? { ...reading, machines: hash } : reading;

@@ -86,7 +86,8 @@ function verified(
     if (right.includes(reading)) return { id, state: 'equal', ...read, note: '' };
     const hasSameKeys =
       reading !== reference && root === reference?.root && revision === reference.revision;
-    const note = hasSameKeys ? `its keys match those of ${reference.member.id}` : '';
+    const but = reading.machines === reference?.machines ? '' : ', but its state machines differ';
+    const note = hasSameKeys ? `its keys match those of ${reference.member.id}${but}` : '';
     return { id, state: 'diverged', ...read, note };
   }
   const { type, note } = reading;

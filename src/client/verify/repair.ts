@@ -83,9 +83,10 @@ export class ReplicaRepair implements ReplicaCare {
       const isNew = status !== undefined && status.storeId !== before.storeId;
       if (isNew && status.role !== 'joining' && roles.includes(roleIn(status, id))) return;
       const { signal, deadlineMs } = deadline;
-      if (signal?.aborted === true) throw abortError(signal, 'the wait');
+      if (signal?.aborted === true) throw abortError(signal, `waiting for ${id} to rejoin`);
       if (this.#members.environment.now() >= deadlineMs) {
-        const text = `${id} was wiped and has not rejoined yet: see \`holdfast status\``;
+        const remedy = 'wait until `holdfast status` shows that it has, then verify again';
+        const text = `${id} was wiped, and rejoins by itself, but has not yet: ${remedy}`;
         throw new HoldfastError('timeout', text, { outcome: 'unknown' });
       }
       await pause(POLL_MS, this.#members.environment, signal);

@@ -117,7 +117,7 @@ export class Verify {
           throw error;
       }
       this.#throwIfOver(
-        'another verification has locked the hash trees: wait for it to end',
+        'another verification is running: verify again once it has ended',
         'locked',
       );
       await this.#pause(round, deadline.signal);
@@ -151,7 +151,7 @@ export class Verify {
   ): Promise<readonly Reading[]> {
     if (readings.every(({ type }) => type !== 'unlocked')) return readings;
     if (await this.#holds(session, point)) return readings;
-    const note = 'the lock on the hash trees was lost before the comparison: try again';
+    const note = 'not compared, since verify lost its internal lock: try again';
     return readings.map((one) => {
       return one.type === 'unlocked' ? { member: one.member, type: 'behind', note } : one;
     });
@@ -222,7 +222,7 @@ export class Verify {
       // A correct replica begins to hash when it applies the command that locks the trees. This
       // replica has not, so it must have rejected the command, and its state differs.
       if (reply.type === 'ok')
-        return { type: 'unlocked', note: 'its state differs: it did not lock its hash tree' };
+        return { type: 'unlocked', note: 'its state differs: it rejected a committed entry' };
       return {
         type: 'behind',
         note: 'it has no hash tree for this index: its history was compacted. Verify again',

@@ -108,7 +108,7 @@ export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
   const { create, voters, zone, ephemeral } = parsed.data;
   const { tls, handOver = '20s' } = options;
   if (tls?.joinToken !== undefined || (tls?.peerCertificates ?? 'id') !== 'id') {
-    const rule = 'replicas share one certificate, and need neither peerCertificates nor joinToken';
+    const rule = 'replicas share one tls.cert and tls.key: remove peerCertificates and joinToken';
     throw new HoldfastError('invalid-argument', `tls: ${rule}`);
   }
   const { listen = ANY_ADDRESS } = options;
@@ -132,8 +132,8 @@ function fixedListOf(discover: Discover, isEphemeral: boolean): FixedList | unde
   const local = localPortsOf(discover);
   if (local === undefined) return Array.isArray(discover) ? {} : undefined;
   if (local.expected !== undefined || isEphemeral) return { expected: local.expected ?? 1 };
-  const problem = 'a port that looks unused may belong to a stopped replica that has data';
-  const remedy = "add the number of replicas, as in 'local:7521-7529?expect=1'";
+  const problem = 'a new cluster must wait for all replicas, since a stopped one may have data';
+  const remedy = `add their number, as in '${String(discover)}?expect=1' for a single replica`;
   throw new HoldfastError('invalid-argument', `discover: ${problem}: ${remedy}`);
 }
 

@@ -17,7 +17,7 @@ const FIRST_WARNING_MS = 8_000;
 const NEXT_WARNING_MS = 30_000;
 const NO_ADDRESS = 'does not know its address';
 const NOT_LISTED =
-  'discovery lists no free address of this machine. It must list an address for each replica, ' +
+  'discovery lists no address at which it can listen. Discovery must list every replica, ' +
   'ready or not: in Kubernetes, use a headless service with publishNotReadyAddresses. Or set ' +
   'advertise';
 
@@ -82,7 +82,7 @@ async function openWhenListed<T>(
     let why = NOT_LISTED;
     const listed = await discoverInTime(discovery, signal).catch((error: unknown) => {
       if (error instanceof HoldfastError && error.code === 'invalid-argument') throw error;
-      why = `discovery fails: ${messageOf(error)}`;
+      why = `discovery fails: ${messageOf(error)}. It retries; check \`discover\` and DNS`;
       return [];
     });
     checkNotAborted(signal);
@@ -137,8 +137,8 @@ async function warnOfLoopback(
   if (hosts.every(isLoopback)) return;
   search.environment.log(
     'warn',
-    `this replica listens for ${name} on the loopback address ${ip}, which other machines cannot ` +
-      `reach. Correct that name in /etc/hosts, or set listen to 0.0.0.0:${port}`,
+    `this replica has its host name ${name} on the loopback address ${ip}, which other machines ` +
+      `cannot reach. Correct that name in /etc/hosts, or set listen to 0.0.0.0:${port}`,
   );
 }
 

@@ -138,10 +138,10 @@ class ReplicaNode extends ClientNode {
     if (this.#listeners.tls?.ca !== undefined) return;
     const statuses = await client.status();
     if (!statuses.some(({ status }) => status?.open !== undefined)) return;
-    const rule = 'this cluster has authentication enabled, so its replicas need one certificate';
+    const rule = 'this cluster has authentication enabled, but this replica has no tls.ca';
     throw new HoldfastError(
       'configuration-mismatch',
-      `${rule}: give all of them the same tls.key, tls.cert and tls.ca`,
+      `${rule}: give all replicas the same tls.key, tls.cert and tls.ca`,
     );
   }
 
@@ -190,7 +190,7 @@ class ReplicaNode extends ClientNode {
     if (node !== undefined) return await node.saveSnapshot();
     throw new HoldfastError(
       'invalid-argument',
-      `${this.id} is a spare, and holds no data to save: use a voter`,
+      `${this.id} is a spare replica, with no data to save: use a voter (see \`holdfast status\`)`,
     );
   }
 
