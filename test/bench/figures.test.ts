@@ -112,7 +112,11 @@ test('beside an earlier build each run has new processes, in alternating order',
     const perSecond = started.push(name);
     return { name, measure: async () => ({ perSecond }), stop: async () => undefined };
   };
-  const bench = { options: { runs: 3, turns: 1 }, earlier: {}, onRow: (one: Row) => rows.push(one) };
+  const bench = {
+    options: { runs: 3, turns: 1 },
+    earlier: {},
+    onRow: (one: Row) => rows.push(one),
+  };
   await contest(bench as unknown as Bench, 'f', [{ label: 'x' }], [entrant('a'), entrant('b')]);
   assert.equal(started.join(''), 'abbaab');
   assert.deepEqual(

@@ -7,7 +7,11 @@ import { Cluster, type Instance } from './support/cluster.ts';
 const MIB = 1024 * 1024;
 
 /** Nodes that report a state of `mib` MiB, though their snapshots are tiny. */
-async function clusterOf(names: readonly string[], settings: Partial<NodeSettings> = {}, mib = 100) {
+async function clusterOf(
+  names: readonly string[],
+  settings: Partial<NodeSettings> = {},
+  mib = 100,
+) {
   const cluster = new Cluster(names, { settings });
   const leader = await cluster.startAll();
   const state = { bytes: mib * MIB };
