@@ -125,9 +125,14 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     `locking the hash trees needs a session: ${GIVE_SESSION}`,
   ],
   // These lack a next step.
-  [/^("[^"]*" threw: )?expected (the counts|at most) [\w ]+ (effects|dead letters)$/, MALFORMED],
-  [/^("[^"]*" threw: )?an acknowledgement is a list of ids of effects$/, MALFORMED],
-  [/^"[^"]*" threw: (propose commands|query) through `use\(node\)`$/, MALFORMED],
+  [/^("[^"]*" threw: )?expected the counts [\w ]+ effects$/, MALFORMED],
+  [/^("[^"]*" threw: )?expected at most \d+ ids of dead letters$/, '$&: send fewer in each call'],
+  [
+    /^("[^"]*" threw: )?an acknowledgement is a list of ids of effects$/,
+    '$1`acknowledge` takes an array of strings: pass the `id` of each completed effect',
+  ],
+  [/^("[^"]*") threw: (propose commands|query) through `use\(node\)`$/, 'unknown request for $1'],
+  [/^(unknown request for "[^"]*"|a request of jobs has an invalid (type|policy))$/, MALFORMED],
   [/^(version 0 of "[^"]*"|only the leader may sweep jobs)$/, MALFORMED],
   [/^(a sequence number needs a session|acknowledged \d+ must be below [\w ']+)$/, MALFORMED],
   [/^(this hash of a password has [\w ,]+|a \w+ is checked by hashes of \d+ bytes)$/, MALFORMED],
@@ -150,7 +155,11 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     '$1, so each client may have only one write in flight, and this one was rejected: retry ' +
       `after the earlier one, delete data, or ${MORE_MEMORY}`,
   ],
-  [/^a request of jobs has an invalid [\w ]+$/, `$&; correct that argument, or ${CHECK_RELEASES}`],
+  [/^(a request of jobs has an invalid) date$/, '$1 option `at`'],
+  [
+    /^a request of jobs (has an invalid [\w `]+)$/,
+    `this call to the job queues $1; correct that argument, or ${CHECK_RELEASES}`,
+  ],
   [
     /^"[^"]*" is in use as [\w ]+, not as [\w ]+$/,
     'lock $&; use the same options for this name everywhere, or another name',

@@ -35,7 +35,7 @@ export function machineNote(machine: MachineReport): string {
       ? ''
       : `machine ${name}: not served, because it diverged at log index ${divergedAt}: ` +
         'see docs/operators/runbooks/diverged-machine.md',
-    waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
+    waitsFor === '' ? '' : `machine ${name}, version ${newest}: ${waitsFor}`,
     lacksHandler
       ? `machine ${name}: no handler for the pending effects (${effects}): register a handler ` +
         "for these side effects with the state machine's `effects` method on every node"

@@ -233,8 +233,7 @@ export async function diagnoseNode(
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'wrong-version') throw error;
     const remedy = 'this node runs a release that does not support this request: upgrade it';
-    const detail = error.message.endsWith('upgrade it') ? '' : ` (${error.message})`;
-    throw new HoldfastError('wrong-version', remedy + detail, { cause: error });
+    throw new HoldfastError('wrong-version', `${remedy} (${error.message})`, { cause: error });
   }
 }
 

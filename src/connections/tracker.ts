@@ -34,7 +34,8 @@ const LINES_FOR_CLIENTS = 5;
 const REMEDIES: Partial<Record<DisconnectCause, string>> = {
   memory: 'if this repeats, make clients read faster or request less at once',
   capacity: 'if this repeats, find the program that opens many connections, or raise the limit',
-  protocol: 'if this repeats, check the port, security settings and release of the other side',
+  protocol:
+    'if this repeats, correct what the other side sends, or its port, security settings or release',
   certificate: 'the other side can connect again with a valid certificate',
 };
 const STALL_REMEDY = 'if this repeats, check the other side and the network for stalls';

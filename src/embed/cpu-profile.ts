@@ -19,7 +19,7 @@ export async function cpuProfile(durationMs: number): Promise<string> {
   if (running >= MAX_RUNNING) {
     throw new HoldfastError(
       'overloaded',
-      'this process is being profiled already: try again later',
+      "the node's process is being profiled already: try again later",
     );
   }
   running += 1;

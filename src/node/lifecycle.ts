@@ -251,7 +251,7 @@ function fatalError(error: unknown): HoldfastError {
   if (error instanceof HoldfastError) return error;
   if (error instanceof NewerFormatError) return needsNewerRelease(error);
   const isBug = error instanceof InvariantError;
-  const kind = isBug ? `a broken invariant (${REPORT_BUG})` : 'an unexpected error';
+  const kind = isBug ? `a broken invariant (${REPORT_BUG}). Expected` : 'an unexpected error';
   const text = `${kind}: ${messageOf(error)}. The node writes nothing more, ${RESTART}`;
   return new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
 }

@@ -33,7 +33,7 @@ import type {
   StatusReport,
 } from './requests.ts';
 
-const BAD_ID = "the node's response has an invalid id; check that its release is compatible";
+const BAD_ID = "the node's response misuses id 0; check that its release is compatible";
 
 const OK = 1;
 const ERROR = 2;

@@ -89,7 +89,8 @@ function silence({ discovered, neighbors, expected, nowMs }: BootstrapView): str
     }
     return result === undefined || nowMs - resultAtMs > FRESH_MS ? [address] : [];
   });
-  if (silent.length > 0) return `a cluster may exist at ${named(silent)}, which must respond first`;
+  if (silent.length > 0)
+    return `a cluster may exist at ${named(silent)}, which must respond before a new one is made`;
   return undefined;
 }
 

@@ -80,7 +80,7 @@ export function unknownUserHash(secret: Uint8Array, name: string): PasswordHash 
  */
 export function checkHash(hash: PasswordHash): string | undefined {
   const { log2N, blockSize, parallelism } = hash;
-  const what = 'this client refuses to log in, since the node requests password hashing parameters';
+  const what = 'this client does not log in, since the node requests password hashing parameters';
   const remedy = 'it may be an impostor, so find out what listens at that address';
   if (log2N < COST.log2N || blockSize < COST.blockSize || parallelism < COST.parallelism) {
     return `${what} that are too weak: ${remedy}`;

@@ -65,8 +65,7 @@ export function loadTls(tls: TlsInput): SecureContext {
     return contexts.get(options)!;
   } catch (cause) {
     const message = `tls.cert and tls.key cannot be used: ${messageOf(cause)}`;
-    const remedy = message.includes('ee key too small') ? '; use an RSA 2048 or P-256 key' : '';
-    throw new HoldfastError('invalid-argument', message + remedy, { cause });
+    throw new HoldfastError('invalid-argument', message, { cause });
   }
 }
 

@@ -63,12 +63,10 @@ test('published figures come from the package on Node.js 24', () => {
 });
 
 test('beside an earlier build, the measured time is split into turns', () => {
-  const split = (raw: object) => {
-    const { turns, measureMs } = parseOptions({ rows: 'put', time: '3s', ...raw }, FAMILIES);
-    return [turns, measureMs];
-  };
-  assert.deepEqual(split({ compare: 'release' }), [6, 500]);
-  assert.deepEqual(split({ compare: 'etcd' }), [1, 3000]);
+  const split = ['release', 'etcd']
+    .map((compare) => parseOptions({ rows: 'put', time: '3s', compare }, FAMILIES))
+    .map(({ turns, measureMs }) => `${turns} of ${measureMs} ms`);
+  assert.deepEqual(split, ['6 of 500 ms', '1 of 3000 ms']);
 });
 
 test('--compare takes a release beside etcd, and names what it takes', () => {

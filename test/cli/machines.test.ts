@@ -36,7 +36,10 @@ test('[SM-116] status shows the active machines, and which member holds one up',
   }
   const table = await runCli([...status, '-w', 'table']);
   assert.match(table.stdout, /MACHINES +READY/i);
-  assert.match(table.stdout, / orders 2 +yes +machine orders 3: b has version 2; machine queue/);
+  assert.match(
+    table.stdout,
+    / orders 2 +yes +machine orders, version 3: b has version 2; machine queue/,
+  );
   const waiting = [
     'version 3 of state machine orders is not active yet: b has version 2',
     'version 1 of state machine queue is not active yet: c does not have it',
@@ -144,5 +147,8 @@ test('[SM-891] status has a field for a failed migration, and warns of it', asyn
   const { stdout } = await runCli([...status, 'json']);
   assert.equal(JSON.parse(stdout)[0].machines[0].migrationFailed, true);
   const { stderr } = await runCli([...status, 'table']);
-  assert.match(stderr, /^warning: .*machine orders 2: its migration failed: .*no such row/m);
+  assert.match(
+    stderr,
+    /^warning: .*machine orders, version 2: its migration failed: .*no such row/m,
+  );
 });

@@ -117,7 +117,7 @@ test('[TABLE-53] invalid input is rejected with the rule before anything is sent
   assert.match(error.message, /belongs to table 'other', not 'jobs'/);
   assert.throws(() => table.flush(connection), /belongs to table 'other', not 'jobs'/);
   const misread: ConnectionRef = JSON.parse('{ "id": 1, "peer": "self", "key": "k" }');
-  assert.throws(() => table.flush(misread), /the connection's peer is self/);
+  assert.throws(() => table.flush(misread), /the connection's peer is the string 'self'/);
   assert.equal(cluster.applied.length, applied + 2, 'other was opened, and connected');
 });
 

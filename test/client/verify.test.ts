@@ -99,7 +99,7 @@ test("[TREE-49] if the trees' lock is lost, no member counts as diverged", async
   for (const now of lost) {
     const found = await run({ locks: [LOCKED, now], reports: withoutC });
     assert.equal(shown(found), 'false a equal b equal c behind');
-    assert.match(found.members[2]?.note ?? '', /lock .* lost/);
+    assert.match(found.members[2]?.note ?? '', /lost its internal lock/);
   }
 });
 

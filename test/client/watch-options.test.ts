@@ -80,7 +80,7 @@ test('[API-92] invalid options of a watch are rejected at once', () => {
     [{ start: 'a', end: '' }, 'invalid-key', /end is ''/],
     [{ events: 'puts' as 'put' }, 'invalid-argument', /'puts': use put or delete/],
     [{ causes: [] }, 'invalid-argument', /at least one cause/],
-    [{ causes: ['ttl' as 'expired'] }, 'invalid-argument', /'ttl': request, expired/],
+    [{ causes: ['ttl' as 'expired'] }, 'invalid-argument', /'ttl': use request, expired/],
     [{ from: -1 }, 'invalid-argument', /from is -1/],
   ];
   for (const [options, code, message] of cases) {

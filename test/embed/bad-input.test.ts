@@ -213,7 +213,7 @@ const locks: readonly Row[] = [
     'lock, too many permits',
     (r) => r.lock('n', { limit: 2, permits: 3 }),
     'invalid-argument',
-    /3 of/,
+    /from 1 to the limit of 2, not 3/,
   ],
   ['lock, try and wait', (r) => r.lock('n', { try: true, wait: 1 }), 'invalid-argument', /try or/],
   ['unlock, not held', (r) => r.unlock('n', { session: 1, token: 1 }), 'not-held', /nobody holds/],

@@ -142,7 +142,10 @@ test('[LOG-40] a restore that release 0.4.0 left incomplete is rejected too', as
   const membership = { ...meta.membership, clusterId: 'unfinished seed' };
   await store.saveSnapshot({ ...meta, membership }, chunksOf());
   await store.close();
-  await assert.rejects(copyLogStore(store, new MemoryLogStore()), INCOMPLETE);
+  await assert.rejects(copyLogStore(store, new MemoryLogStore()), {
+    code: 'corrupt-data',
+    message: /is incomplete, .* interrupted: repeat that restore/,
+  });
 });
 
 test('[LOG-40] a new store whose mark cannot be written does not keep the identity', async () => {

@@ -40,7 +40,7 @@ test('[SM-117] a store is backed up with the machines, and rejected without them
     assert.equal(error.code, 'wrong-version');
     assert.match(
       error.message,
-      /^this cluster uses machine sum, version 1; this program does not have it: call `backup/,
+      /^this cluster uses machine sum, version 1; this program does not have it: give `backup/,
     );
     await backupStore({ store: stored(), file, machines });
     const store = new MemoryLogStore();

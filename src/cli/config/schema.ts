@@ -60,8 +60,7 @@ const discover = text.superRefine((typed, context) => {
     discoveryOf(parseDiscover(typed));
   } catch (error) {
     const rule = 'it must be dns:NAME:PORT, srv:NAME or host:port,...';
-    const isForm = messageOf(error).startsWith('discover must be');
-    context.addIssue(isForm ? `${rule}, not '${typed}'` : `${rule} (${messageOf(error)})`);
+    context.addIssue(`${rule} (${messageOf(error)})`);
   }
 });
 

@@ -20,7 +20,8 @@ export async function passwordLogin(password: string): Promise<LoginMethod> {
   // A password with signs of a wrong text encoding cannot be typed. That is only a warning, since a
   // program that always reads the password the same way can still log in.
   if (fault !== false) {
-    const remedy = 'If it comes from a file, save that as UTF-8 and `trim()` its text';
+    const remedy =
+      'If it comes from a file, save that as UTF-8, `trim()` its text, and set it again';
     warnOnce(
       'HOLDFAST_UNTYPABLE_PASSWORD',
       `a new password ${fault}: nobody can type it. ${remedy}`,

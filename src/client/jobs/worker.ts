@@ -155,7 +155,7 @@ export class JobWorker {
         const isUseless = this.#stopping !== undefined && !this.#isInDoubt && !this.#ended.length;
         if (isUseless || signal.aborted) break;
         if (failures > 0)
-          this.#warn('wait', `jobs are paused, and this process retries: ${messageOf(error)}`);
+          this.#warn('wait', `jobs are paused in this process, which retries: ${messageOf(error)}`);
         await pause(backoffMs(RETRY, failures++), environment, signal);
       }
     }

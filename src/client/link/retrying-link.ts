@@ -413,6 +413,7 @@ const REMEDIES = [
     'once the original is stopped for good, open a new client to use the restored one',
   ],
   ['the password callback', 'correct the function that is given as `password`'],
+  ["the node's worker thread has exited", 'start the node again'],
   ['the discover function', 'correct that function'],
   ['discover: ', 'check `discover`, and that the nodes run'],
 ] as const;

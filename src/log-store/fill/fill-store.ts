@@ -94,7 +94,8 @@ async function* noChunks(): AsyncGenerator<Uint8Array> {}
 /** The error for a store that has acknowledged writes, and returns something else. */
 export function notAsWritten({ kind }: LogStore): HoldfastError {
   const problem = `the ${kind} store does not return the data that were written to it`;
-  const remedy = 'keep the source, and check the disk, or the store with holdfast/conformance';
+  const remedy =
+    'keep the original, and check the disk (test a custom store with holdfast/conformance)';
   return new HoldfastError('corrupt-data', `${problem}: ${remedy}`);
 }
 

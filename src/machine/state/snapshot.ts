@@ -217,7 +217,7 @@ function readLine([kind, name, content]: readonly unknown[], target: SnapshotTar
   switch (kind) {
     case MARK:
       if (Number(name) > NOTES_FORMAT)
-        throw new NewerFormatError('the snapshot has', Number(name), NOTES_FORMAT);
+        throw new NewerFormatError('snapshot of format version', Number(name), NOTES_FORMAT);
       return;
     case 'value':
       target.value(String(name), content);

@@ -253,6 +253,6 @@ function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Of
   }
   const isPlanned = replicas.some((one) => one.id === id && one.state === 'up');
   if (pending === undefined || !isPlanned) return 'the leader has not assigned its role yet';
-  if (pending.length === 0) return '';
-  return `the data is not replicated to ${pending.join(', ')} yet, and new replicas wait for that`;
+  const lag = `the data is not replicated to ${pending.join(', ')} yet`;
+  return pending.length === 0 ? '' : `${lag}, and new replicas wait for that`;
 }

@@ -6,7 +6,7 @@ import { DiskLatency } from './disk-latency.ts';
 import type { DiskWriter } from './disk-writer.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
-const RETRIES = 'The node retries by itself: free some space, or check the disk';
+const RETRIES = 'The node retries by itself: check the disk and its free space';
 const AVOIDS_LEADING = 'This node avoids leading until its disk is fast again: check the disk';
 
 /** A disk counts as healthy again after it has been fast for this many times `slowWriteMs`. */
