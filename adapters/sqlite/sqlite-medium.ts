@@ -301,7 +301,7 @@ export class SqliteMedium implements BlockMedium {
       return;
     }
     const log = `${this.#options.path}-wal`;
-    const found = `the newest writes are in ${log}, which is missing: if you have it, put it back`;
+    const found = `the newest writes are in ${log}, which is missing: restore both files together`;
     throw corruptDataError('entry', found);
   }
 
@@ -359,8 +359,7 @@ export class SqliteMedium implements BlockMedium {
     // Reject writes after a failed sync: a later write could survive a power cut, while the earlier
     // writes that it builds on are lost.
     if (this.#wal?.hasFailed === true) {
-      const text = `an earlier sync of ${this.#options.path}-wal failed, so this write is rejected`;
-      throw new HoldfastError('disk-failed', text);
+      throw new HoldfastError('disk-failed', `an earlier sync of ${this.#options.path}-wal failed`);
     }
     const isFull = !this.detectsLostTail;
     this.#transaction((sql) => {

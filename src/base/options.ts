@@ -22,11 +22,9 @@ export function optionNames<Options extends object>(
  */
 export function checkKnownOptions(what: string, options: unknown, known: OptionNames): void {
   if (typeof options !== 'object' || options === null) {
-    const rule = `takes an object of options, such as { ${[...known].slice(0, 3).join(', ')} }`;
-    throw new HoldfastError(
-      'invalid-argument',
-      `${what === 'options' ? 'the call' : what} ${rule}`,
-    );
+    // `apply` can throw this text, so it is replicated and never changes.
+    const subject = what === 'options' ? 'the call' : what;
+    throw new HoldfastError('invalid-argument', `${subject} takes an object of options`);
   }
   // Runs in every call, so nothing is allocated unless a name is wrong.
   for (const name in options) {

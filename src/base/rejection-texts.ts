@@ -62,7 +62,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [
     /^(lock .*) was lost with (session \d+): only a break ends its lock-delay$/,
     '$1 is lost already, because $2 has ended. It becomes free by itself once its `lockDelay` ' +
-      'has passed: wait, or use `holdfast lock-break`',
+      'has passed: wait, or use `holdfast lock-break` once you know that its holder has stopped',
   ],
   [
     /^(session \d+) is in the queue of (.*) already: it must leave (before it asks [\w ]+)$/,

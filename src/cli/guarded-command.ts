@@ -59,7 +59,7 @@ export class CommandGuard {
       throw new ExitError(EXIT.rejected, `${ENDED}, so nothing was locked or run: ${ADVICE}`);
     guard.once('exit', (code) => {
       if (code === 0 || guard.killed) return;
-      const risk = 'the lock is kept, but if holdfast is killed, the command runs on without it';
+      const risk = 'the lock is kept, but the command outlasts it if holdfast is killed or paused';
       process.stderr.write(`warning: ${ENDED}; ${risk}: ${ADVICE}\n`);
     });
     guard.unref();

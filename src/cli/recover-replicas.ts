@@ -39,7 +39,7 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
     const { clusterId, survivors, silent } = findings;
     const { id: furthest, endpoint } = survivors[0]!;
     if (abandon !== undefined && abandon !== clusterId) {
-      const text = `--abandon is '${abandon}', but the cluster's full id is ${clusterId}`;
+      const text = `--abandon is '${abandon}', but the replicas belong to ${clusterId}`;
       throw usageError(`${text}. Nothing was changed: run it without --abandon to see their state`);
     }
     if (format !== 'json') for (const line of consequences(findings)) printLine(line);

@@ -12,7 +12,6 @@ import {
   InvariantError,
   needsNewerRelease,
   NewerFormatError,
-  REPLACE_STORE,
   REPORT_BUG,
   throwIfNewer,
   messageOf,
@@ -222,8 +221,8 @@ export class Lifecycle {
     if (this.#outdatedBy !== undefined) {
       await markOutdated(store, this.#outdatedBy).catch((error: unknown) => {
         const text =
-          `cannot mark the store as out of date: ${messageOf(error)}. The previous error says ` +
-          `why no node may start on it again. ${REPLACE_STORE}`;
+          `cannot mark the store as out of date: ${messageOf(error)}. Move it aside, and never ` +
+          'start a node on it again: the previous error says why, and what to do';
         environment.log('error', text);
       });
     }

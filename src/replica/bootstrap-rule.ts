@@ -50,7 +50,9 @@ export function bootstrapBlocker(view: BootstrapView): string | undefined {
   const gap = silence(view);
   if (gap !== undefined) return gap;
   if (!view.mayCreate) {
-    const remedy = 'for a first deploy, set it to true or a future date';
+    const remedy =
+      'for a first deploy, set it to a date in the near future. If a cluster existed, see ' +
+      'docs/operators/runbooks/lost-replicas.md';
     return `no cluster was found, and the option \`create\` does not allow a new one: ${remedy}`;
   }
   const unlisted = evidenceGap(view);

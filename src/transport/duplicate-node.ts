@@ -18,7 +18,8 @@ export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
 export function duplicateNodeRejection({ id, storeId, address }: PeerIdentity): Rejection {
   const reason =
     `two processes run as '${id}', on copies of the store ${storeId}, and one has taken over. ` +
-    `The one at ${address} is out of date, and must stay stopped. To use it as a further node, ` +
-    'empty its data directory, and add it under a new id (`holdfast member add`)';
+    `The one that stops with data-in-use (it advertises ${address}) is out of date: do not start ` +
+    'it on that store again. To use it as a further node, move its data aside, and add it under ' +
+    'a new id (`holdfast member add`; a node that uses discovery joins by itself)';
   return { code: 'data-in-use', reason };
 }

@@ -35,7 +35,7 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ],
   [
     'lock "a" was lost with session 1: only a break ends its lock-delay',
-    'or use `holdfast lock-break`',
+    'or use `holdfast lock-break` once you know that its holder has stopped',
   ],
   ['a map is detached from for a session', 'cannot be detached without a session'],
   [

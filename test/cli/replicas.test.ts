@@ -119,7 +119,7 @@ cases.set(
     const endpoints = ['--endpoints', node.address];
     assert.match(
       await printed('status', '-w', 'json', ...endpoints),
-      /another cluster.*; 1 of 3 voters/,
+      /another cluster.*; only 1 of 3 voters/,
     );
     assert.match((await runCli(['status', ...endpoints])).stderr, /another cluster, [\w-]+$/m);
     assert.match((await runCli(['member', 'list', ...endpoints])).stderr, /another cluster/);
@@ -196,7 +196,7 @@ cases.set(
       assert.match(status.stdout, / no +no cluster was found/);
       assert.match(
         status.stderr,
-        /`create` does not allow a new one: for a first .* future date$/m,
+        /`create` does not allow a new one: for a first .* near future\. If .*replicas\.md$/m,
       );
       assert.match(await fetched(address, '/readyz'), /^503 .*`create`/);
       replica.kill('SIGTERM');

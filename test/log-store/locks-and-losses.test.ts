@@ -177,7 +177,7 @@ test('[LOG-33] sqlite: the database file without its write-ahead log is rejected
     copyFileSync(join(directory, 'log.db'), join(image, 'log.db'));
     for (let tries = 0; tries < 2; tries++) {
       const { message } = await assertRejects('corrupt-data', rig.open(image));
-      assert.match(message, /log\.db-wal, which is missing: if you have it, put it back/);
+      assert.match(message, /log\.db-wal, which is missing: restore both files together/);
     }
     await store.close();
     copyFileSync(join(directory, 'log.db'), join(image, 'log.db'));

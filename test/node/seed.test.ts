@@ -146,7 +146,7 @@ test('[BACKUP-7] a seeded node starts only with the options of its restore', asy
     [{ clusterName: 'orders' }, /for the cluster 'orders', but it was started for 'test'/],
     [
       { peers: new Map([[id('a'), 'a:1']]) },
-      /for the peers a, but .* for a,b,c: start it without peers/,
+      /for the peers a, but .* for a,b,c: start only this node, without peers/,
     ],
   ];
   for (const [overrides, message] of wrong) {

@@ -156,7 +156,7 @@ test('[NODE-31] machines made from one image report that at the first start', as
   await cluster.world.until('both are refused', () =>
     ['a', 'b'].every((name) => cluster.at(name).startError !== undefined),
   );
-  assert.match(String(cluster.at('a').startError), /copies of one store: delete/);
+  assert.match(String(cluster.at('a').startError), /copies of one store: keep the data/);
 });
 
 test('[NODE-39] a node that is being filled reconnects to the node that fills it', async () => {

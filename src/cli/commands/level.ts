@@ -29,8 +29,8 @@ function printLevel(format: Format, { level = FIRST, members }: StatusReport): v
     });
     return;
   }
-  const next = level.level < newestLevel ? `; --help explains raising it to ${newestLevel}` : '';
-  printLine(`the cluster's data format is at level ${level.level}${next}`);
+  const next = level.level < newestLevel ? `; it can be raised to ${newestLevel}` : '';
+  printLine(`the cluster is at level ${level.level}${next}`);
   if (waitsFor !== '') printLine(`waits: ${waitsFor}`);
   const rows = shown.map((one) => [one.id, one.release, one.newestLevel]);
   printText(table(['id', 'release', 'max level'], rows));

@@ -110,7 +110,8 @@ async function recoverStopped(flags: RecoverFlags, command: Command): Promise<vo
     if (flags.peers === undefined) {
       printLine(`next, start ${survivor.node} without --peers`);
       printLine('add each other node with `holdfast member add`, and start it empty, with --join');
-      printLine('then give all nodes --peers, or one that loses its disk starts a second cluster');
+      printLine('then give every node all members in --peers, in place of --join');
+      printLine('a node with neither flag starts a second cluster if it loses its disk');
     }
   }
 }
@@ -169,8 +170,9 @@ async function recover(
     rmSync(rescued.file);
     const text = `--abandon is '${flags.abandon}', but ${data} belongs to the cluster`;
     throw usageError(
-      `${text} ${rescued.clusterId}. If an earlier recovery created that cluster, ` +
-        'nothing is left to do; otherwise correct --abandon',
+      `${text} ${rescued.clusterId}. If an earlier recovery created that cluster, nothing is ` +
+        'left to do. Otherwise check that --data is a directory of the lost cluster, and run the ' +
+        'command without --abandon to see its state',
     );
   }
   const survivor = { ...rescued, file: rescued.file.replace(/\.new$/, '') };

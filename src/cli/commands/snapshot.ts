@@ -206,8 +206,7 @@ function restoredLine(restored: RestoredBackup, flags: RestoreFlags): string {
   const { clusterName, keys, revision, digest, leases, endedSessions } = restored;
   return (
     `${flags.data}: ${keys} keys at revision ${revision} for cluster '${clusterName}' ` +
-    `(${digest.slice(0, 16)}); revision raised so that none repeats; ` +
-    `sessions ended: ${endedSessions}` +
+    `(${digest.slice(0, 16)}); sessions ended: ${endedSessions}` +
     (leases === 0 ? '' : `; leases kept: ${leases}`) +
     (restored.etcd === undefined ? '' : `; ${importedLine(restored.etcd)}`)
   );

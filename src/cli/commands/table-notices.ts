@@ -6,8 +6,6 @@ import type { Notice, NoticeReason, Registry } from '../../client/index.ts';
 import { outputTaken, printJson, printLine, type Format } from '../output.ts';
 import { interruptible } from '../under-lock.ts';
 
-const LEGEND = 'Entries that are gone: table, key, exit (if linked) or down (if monitored), reason';
-
 /** Prints notices until `count` is reached, or the process is asked to stop. */
 export async function printNotices(
   registry: Registry,
@@ -15,7 +13,6 @@ export async function printNotices(
   count: number,
   format: Format,
 ): Promise<void> {
-  if (format !== 'json' && process.stderr.isTTY) process.stderr.write(`${LEGEND}\n`);
   const stopping = interruptible('the end');
   try {
     const { signal } = stopping;
@@ -48,9 +45,9 @@ function inWords(reason: NoticeReason): string {
     case 'erased':
       return reason.by === 0 ? 'erased' : `erased by session ${reason.by}`;
     case 'noentry':
-      return 'the entry did not exist when the session connected to it';
+      return 'there was no entry';
     case 'tableDown':
-      return `the entry was removed with its table (${reason.why})`;
+      return `the table was removed (${reason.why})`;
     default:
       return unreachable(reason);
   }

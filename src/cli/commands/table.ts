@@ -131,7 +131,7 @@ ${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12'
             printRecord(format, outcome.current, valueForPeople(outcome.current.value));
             throw rejected(
               'exists',
-              `table '${name}' has an entry '${key}' already: erase it first`,
+              `table '${name}' has an entry '${key}' already: use another key`,
             );
           }
           const { record, connection } = outcome;

@@ -208,9 +208,10 @@ const UNEQUAL_RULES =
   'the `apply` of a state machine uses a clock, randomness or something else outside its ' +
   'arguments, or the nodes have different code or Node.js. Correct that, then run';
 const TOKENS_MAY_REPEAT =
-  'fencing tokens may repeat, since the repair can lower the revision. Before you use locks ' +
-  'again, run `holdfast machine accept NAME --revision N`, with N just above the highest token ' +
-  'that your resources have seen (this needs cluster level 5)';
+  'if the state machine changes keys, events or timers, fencing tokens may repeat, since the ' +
+  'repair can lower the revision. Before you use locks again, run `holdfast machine accept NAME ' +
+  '--revision N`, with N just above the highest token that your resources have seen. Below ' +
+  'cluster level 5, finish the upgrade first (`holdfast level`)';
 const REPAIR_FROM =
   '`holdfast verify --repair --from ID` with the node whose state you want to keep ' +
   '(`holdfast verify --values` shows the states)';

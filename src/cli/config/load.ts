@@ -55,7 +55,8 @@ export function checkConfig(
     if (strength(one) === strength(other)) {
       const names = first.source === 'file' ? ` (${one} and ${other})` : '';
       const places = `${first.place} and ${second.place}${names}`;
-      throw usageError(`${places} exclude each other: ${rule}; remove one`);
+      const spare = one === 'discover' ? other : 'one';
+      throw usageError(`${places} exclude each other: ${rule}; remove ${spare}`);
     }
     given.delete(strength(one) < strength(other) ? other : one);
   }
@@ -102,7 +103,8 @@ function checkNeeded(given: Settings): void {
   }
   const stray = isReplica ? undefined : OF_REPLICAS.find((name) => given.has(name));
   if (stray === undefined) return;
-  const rule = 'remove it, or use --discover instead of --id and --peers';
+  const other = stray === 'restore' ? 'fill --data with `holdfast snapshot restore`' : 'remove it';
+  const rule = `use --discover instead of --id and --peers, or ${other}`;
   throw usageError(`${given.get(stray)!.place}: ${stray} applies only with --discover: ${rule}`);
 }
 

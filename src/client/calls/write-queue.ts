@@ -196,7 +196,7 @@ export class WriteQueue {
   #trySend(place: Place, write: QueuedWrite): void {
     const hasWaited = place.stopWaiting !== undefined || place.wasHeld;
     if (hasWaited && this.#environment.now() >= write.deadline.deadlineMs) {
-      write.giveUp(notSentInTime());
+      write.giveUp(notSentInTime(place));
       return;
     }
     if (place.abandoned.length > 0 && this.#undecided(place).length > 0) {
@@ -264,7 +264,7 @@ export class WriteQueue {
     const { deadlineMs, signal } = write.deadline;
     const abort = (): void => write.giveUp(abortError(signal!, 'the write', SEE_OUTCOME));
     if (signal?.aborted === true) return abort();
-    const timeout = new Alarm(deadlineMs, () => write.giveUp(notSentInTime()));
+    const timeout = new Alarm(deadlineMs, () => write.giveUp(notSentInTime(place)));
     this.#deadlines.add(timeout);
     const ignoreAbort = onAbort(signal, abort);
     place.stopWaiting = () => {
@@ -286,8 +286,11 @@ function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
   return [...last.values()];
 }
 
-function notSentInTime(): HoldfastError {
+/** A write that came back to the queue may have been applied by an earlier attempt. */
+function notSentInTime({ wasHeld }: Place): HoldfastError {
   const why = 'it waited for earlier writes of this client or of its session';
-  const remedy = 'It is safe to retry. Send fewer writes at once, or raise `timeout`';
-  return new HoldfastError('timeout', `the write timed out before it was sent: ${why}. ${remedy}`);
+  const text = wasHeld
+    ? `the write timed out while ${why}${SEE_OUTCOME}`
+    : `the write timed out before it was sent: ${why}. It is safe to retry`;
+  return new HoldfastError('timeout', `${text}. Send fewer writes at once, or raise \`timeout\``);
 }

@@ -262,7 +262,7 @@ class TcpEndpoint implements Channel {
     if (!pin.isBound) return;
     this.#unbound = undefined;
     if (pin.clusterId !== welcome.clusterId)
-      this.#end('the endpoints belong to different clusters: list the nodes of only one');
+      this.#end('the endpoints belong to different clusters: correct `endpoints` or `discover`');
   }
 
   #end(reason: string, code?: RejectionCode): void {

@@ -161,7 +161,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     const deadline = this.#options.calls.deadline(options);
     const revision = await this.#options.calls.revision(options);
     const { environment } = this.#options.calls;
-    const late = `the events up to the current revision, ${revision}, were not consumed in time`;
+    const late = `events up to revision ${revision} did not arrive or were not consumed in time`;
     const end = new WaitEnd()
       .onAbortOf(options.signal, () => new HoldfastError('aborted', 'aborted by its signal'))
       .after(

@@ -8,7 +8,7 @@ import { HoldfastError } from '../../base/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
 import { makeDirectory, syncNames, dataDirectoryError } from '../directory.ts';
-import { corruptDataError, isFull, readFailure, writeFailure } from '../errors.ts';
+import { corruptDataError, readFailure, writeFailure } from '../errors.ts';
 import { lockPath, type PathLock } from '../lock/path-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
 import { ScanPauses } from '../scan-pauses.ts';
@@ -138,7 +138,7 @@ export class FileMedium implements BlockMedium {
       // yet. If a power cut lost it, the next `open` would erase the store.
       await syncNames(this.#path);
     } catch (error) {
-      throw isFull(error) ? dataDirectoryError(this.#path, error) : writeFailure(this.kind, error);
+      throw writeFailure(this.kind, error);
     }
     if (this.#lock?.mayHaveFormerOwner === true) await this.#fenceFormerOwner();
     return isTorn

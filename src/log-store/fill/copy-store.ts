@@ -76,7 +76,7 @@ async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore) {
     const [source, target] = [`the source (${from.kind})`, `the target (${to.kind})`];
     if (isLater(copy, found)) return `the node last ran on ${target}: keep that, not ${source}`;
     if (isLater(found, copy)) return `${target} is an older copy: move it away, and repeat`;
-    return `find out whether the node last ran on ${source} or ${target}, and keep that one`;
+    return `delete neither, and find out whether the node last ran on ${source} or ${target}`;
   });
 }
 

@@ -50,7 +50,7 @@ export async function replayStore(
     const what =
       storeId === newStoreId
         ? 'nothing'
-        : 'the result of a restore or recovery: start its node once, then repeat this call';
+        : 'the result of a restore or recovery: start its cluster, stop this node, and repeat';
     // Delete an empty store that this call created, so that no node starts on it.
     if (storeId === newStoreId) await store.close().then(() => store.destroy());
     throw new HoldfastError('configuration-mismatch', `this store holds ${what}`);

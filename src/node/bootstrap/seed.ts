@@ -93,7 +93,7 @@ export async function writeSeed(
     },
   });
   if (isFilled) return;
-  const remedy = 'use an empty one. If you have restored into this one before, just start its node';
+  const remedy = 'use an empty one. If this same restore has already filled it, start its node';
   const text = `a restore needs an empty store, but this one has data: ${remedy}`;
   throw new HoldfastError('configuration-mismatch', text);
 }
@@ -148,7 +148,8 @@ export function checkSeed(
     if (restored === started) continue;
     const isAlone = what === 'the peers' && seed.peers.size === 1;
     const remedy = isAlone
-      ? 'start it without peers, then add the other nodes with `holdfast member add`'
+      ? 'start only this node, without peers. Add the others with empty stores (`holdfast member ' +
+        'add`), then give every node all members as peers'
       : 'give the start and the restore the same id, cluster name and peers';
     const text =
       `this store was restored or recovered for ${what} ${restored}, but it was started for ` +

@@ -46,10 +46,14 @@ export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<voi
 export function checkNotOutdated({ votedFor }: Metadata): void {
   for (const by of Object.keys(MARKS) as OutdatedBy[]) {
     if (votedFor !== MARKS[by]) continue;
+    const how =
+      by === 'data-in-use'
+        ? 'If the other process still runs, add this node under a new id. Otherwise start it'
+        : 'Start the node';
     const remedy =
-      'Move this store aside, and start the node with an empty store and either all members in ' +
-      '--peers, or --join: it then resyncs from the leader. If you need the old data, ' +
-      '`backupStore` or `holdfast recover` makes a backup of it';
+      `Move this store aside. ${how} with an empty store and either all members in --peers, or ` +
+      '--join (neither if it uses discovery): it then resyncs from the leader. If you need the ' +
+      'old data, `backupStore` or `holdfast recover` makes a backup of it';
     throw new HoldfastError('corrupt-data', `${REASONS[by]}. ${remedy}`);
   }
 }

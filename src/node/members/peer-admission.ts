@@ -105,7 +105,9 @@ export class PeerAdmission {
    * the store was empty then.
    */
   #cloned({ id }: PeerIdentity, membership: Membership | undefined): string {
-    const remedy = 'delete the data directory of the node that got the copy; keep the original';
+    const remedy =
+      'keep the data directory of the one that is already a member of a cluster, and move the ' +
+      "other's aside. If neither is a member yet, move either aside";
     const text = `${id} and ${this.#options.id} run on copies of one store: ${remedy}`;
     if (membership === undefined && this.#options.peers.has(id)) this.#hooks.disagreement(text);
     return text;

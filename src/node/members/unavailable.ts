@@ -39,7 +39,7 @@ export function unavailableResult(
   if (leader !== undefined && reachable >= needed) {
     const slow = `${leader} leads, and a quorum is connected: check the nodes' load and disks`;
     const why = work === undefined ? slow : `${id} ${work}`;
-    const doubt = outcome === 'unknown' ? ', but may still be applied' : '';
+    const doubt = outcome === 'unknown' ? ', but may have been applied, or may still be' : '';
     const text = `the request timed out${doubt}; ${why}`;
     return failure('timeout', text, { outcome, leader });
   }

@@ -100,7 +100,8 @@ export class MachineActivity implements HostedObserver {
       );
     } else {
       const what = `state machine ${machine} cannot migrate to version ${version}`;
-      const remedy = 'The old version stays active. Correct `migrate`, then restart every node';
+      const remedy =
+        'The old version stays active. Correct `migrate`, then restart the nodes one at a time';
       this.#environment.log('warn', `${what}: ${error}. ${remedy}`);
     }
   }

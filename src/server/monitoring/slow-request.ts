@@ -58,7 +58,8 @@ export function describeStages(open: OpenCall, clock: CallTiming): string {
   const ms = (from: number, to: number): string => `${Math.round(clock.msBetween(from, to))} ms`;
   const total = ms(begunAt, clock.ticks);
   if (request.type !== 'propose' && request.type !== 'query') return total;
-  if (takenAt === undefined) return `${total}, all of it waiting for a leader to accept it`;
+  if (takenAt === undefined)
+    return `${total}, all of it queued: this node had no leader or was busy`;
   const queued = `${total}: queued ${ms(begunAt, takenAt)}`;
   if (decidedAt === undefined) return `${queued}, with the leader ${ms(takenAt, doneAt)}`;
   const decided = request.type === 'propose' ? 'committed' : 'confirmed';

@@ -180,6 +180,7 @@ export class ClientLimiter {
     }
     const full = this.#connection?.checkHeap();
     if (full === undefined) return undefined;
-    return new HoldfastError('overloaded', `${full}, or raise the node's --max-old-space-size`);
+    const remedy = "end some watches or requests, or raise the node's --max-old-space-size";
+    return new HoldfastError('overloaded', `${full}: ${remedy}`);
   }
 }

@@ -6,7 +6,7 @@ import type { ClientConnection } from './options.ts';
 
 const NO_CLIENTS =
   'this node serves no clients: it runs a custom state machine, which only its own program can ' +
-  'call. Use a node that was started without the option stateMachine';
+  'call. To serve clients, a cluster needs the option `machines` instead of `stateMachine`';
 
 /** Passes a client to `onClient`, or rejects it if its hello is not acceptable. */
 export function acceptClient(

@@ -70,7 +70,9 @@ function memberAdd(): Promise<never> {
 }
 
 function memberUpdate(): Promise<never> {
-  const remedy = 'restart it with another `--listen` or `--advertise`, and the cluster follows';
+  const remedy =
+    'restart it with the new one in `--listen` (or `--advertise`) and in its own entry of ' +
+    '`--peers`, and the others adopt it';
   return reject(`a member advertises its own address: ${remedy}`);
 }
 
