@@ -186,7 +186,7 @@ async function stopWhen({ asked }: StopRequest, node: HoldfastNode): Promise<voi
   }
   if (process.connected) process.disconnect();
   if (why instanceof HoldfastError) {
-    // Drop the error's `outcome`: "the change may have been applied" is advice for clients.
+    // Drop the error's `outcome`: "the write may have been applied" is advice for clients.
     // The exit code still reflects the outcome.
     const cause = new HoldfastError(why.code, why.message, { cause: why });
     throw withExitCode(exitCodeOf(why), cause);
