@@ -170,7 +170,15 @@ test("[CLI-524] own and other users' passwords are distinguished by position", a
     'read',
     'jobs/*',
   );
-  await rejected(2, /'' stands for all names$/m, 'role', 'grant', 'billing', 'read', '*');
+  await rejected(
+    2,
+    /'' stands for all names, so remove the \*$/m,
+    'role',
+    'grant',
+    'billing',
+    'read',
+    '*',
+  );
   await rejected(2, /unknown permission 'delete'/, 'role', 'grant', 'billing', 'delete', 'jobs/');
   await rejected(2, /takes no prefix/, 'role', 'grant', 'billing', 'admin', 'jobs/');
 });

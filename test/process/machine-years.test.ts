@@ -160,7 +160,7 @@ class Deployment implements AsyncDisposable {
     const free = [0, 1, 2, 3].find((one) => [...this.running].every(({ place }) => place !== one));
     const wrong = this.#spawn(free!, 'wrong');
     await this.until('the wrong edit is noticed', () => {
-      return wrong.lines.some((line) => /^error machine ledger .*log index/.test(line));
+      return wrong.lines.some((line) => /^error state machine ledger .*log index/.test(line));
     });
     await this.#end(wrong, 'SIGTERM');
     if (!this.#hasReplicas) await this.#ready(this.#spawn(wrong.place, 'refactored'));
