@@ -165,7 +165,7 @@ async function outcomeOf(data: string): Promise<Outcome> {
   const started = await start(data).catch((error: Error) => {
     assert.match(
       error.message,
-      /was interrupted: (repeat that (copy|restore)|run the same recover)/,
+      /was interrupted: (repeat that (copy|restore)|run (the same recover|`holdfast change-store`))/,
     );
   });
   if (started === undefined) return 'refused';
@@ -178,7 +178,7 @@ async function outcomeOf(data: string): Promise<Outcome> {
 }
 
 /** What a repeated operation reports if the first run had completed the store. */
-const IS_DONE = /holds a \w+ store already|start its node/;
+const IS_DONE = /holds a \w+ store already|start its (node|cluster)/;
 
 /** Checks what an interruption has left in `root`, and that repeating the operation heals it. */
 async function check(root: string, operation: Operation, kind: DurableKind): Promise<Outcome> {
