@@ -173,11 +173,14 @@ export class ByteReader {
 
   #take(count: number): number {
     const at = this.#offset;
-    if (count > this.#bytes.length - at) {
-      throw new MalformedBytesError(`${count} bytes wanted at ${at}, ${this.remaining} left`);
-    }
+    if (count > this.#bytes.length - at) throw this.#tooShort(count, at);
     this.#offset = at + count;
     return at;
+  }
+
+  #tooShort(count: number, at: number): MalformedBytesError {
+    const left = this.#bytes.length - at;
+    return new MalformedBytesError(`${count} bytes wanted at ${at}, ${left} left`);
   }
 
   u8(): number {
@@ -204,7 +207,7 @@ export class ByteReader {
     let value = 0;
     let scale = 1;
     for (let at = begin; at < begin + 8; at++) {
-      if (at >= bytes.length) throw new MalformedBytesError(`1 bytes wanted at ${at}, 0 left`);
+      if (at >= bytes.length) throw this.#tooShort(1, at);
       const byte = bytes[at]!;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {

@@ -1,6 +1,6 @@
 import { FIRST_LEVEL, type ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus, StatusReport } from '../client/index.ts';
-import { EXIT, ExitError, rejected } from './exit.ts';
+import { CHECK_NODES, EXIT, ExitError, rejected } from './exit.ts';
 
 /**
  * Returns the cluster level in a status. Nodes of release 0.1.0 report none, and work at level 1.
@@ -8,8 +8,6 @@ import { EXIT, ExitError, rejected } from './exit.ts';
 export function levelIn({ level }: StatusReport): number {
   return level?.level ?? FIRST_LEVEL;
 }
-
-const CHECK_NODES = 'check the endpoints, and that the nodes run';
 
 /**
  * Returns the status with the highest cluster level, since some nodes may not have applied the

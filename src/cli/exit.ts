@@ -70,12 +70,14 @@ const USAGE_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'too-large',
 ]);
 
+export const CHECK_NODES = 'check the endpoints, and that the nodes run';
+
 /** Advice appended to an error's message, by error code. */
 const ADVICE: Partial<Record<ErrorCode, string>> = {
   'no-quorum':
     'start the missing nodes, or wait until all have started; `holdfast status` shows them',
   'no-leader': 'wait for the election, or check `holdfast status`',
-  'connection-lost': 'check the endpoints, and that the nodes run',
+  'connection-lost': CHECK_NODES,
   'wrong-certificate': "--tls-ca gives the cluster's CA, --tls-cert and --tls-key your certificate",
   locked:
     'to wait for it, use `holdfast lock NAME --wait 10s`; ' +

@@ -98,3 +98,7 @@ export const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'connection-lost',
   'timeout',
 ]);
+
+export function registryClosed(): HoldfastError {
+  return new HoldfastError('closed', 'the registry is closed: use a new client');
+}

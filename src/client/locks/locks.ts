@@ -2,7 +2,7 @@ import { HoldfastError, supports, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
-import { asUnknown } from '../link/errors.ts';
+import { asUnknown, registryClosed } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { Fences } from './fences.ts';
 import { Hold, type HoldHost, isOver } from './hold.ts';
@@ -480,10 +480,6 @@ function asLoss(error: unknown, name: string): HoldfastError {
     outcome: 'unknown',
     cause: error,
   });
-}
-
-function registryClosed(): HoldfastError {
-  return new HoldfastError('closed', 'the registry is closed: use a new client');
 }
 
 function sessionLost(signal: AbortSignal, name: string): HoldfastError {

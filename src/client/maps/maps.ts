@@ -8,7 +8,7 @@ import { encodeMapName } from './map-changes.ts';
 import { MapOpening } from './map-opening.ts';
 import { RawMapClient } from './map-raw.ts';
 import { MapValues } from './map-values.ts';
-import { throwAsUnknown } from '../link/errors.ts';
+import { registryClosed, throwAsUnknown } from '../link/errors.ts';
 import { recordsUnder } from '../calls/reads.ts';
 import { abortError, sharedController, WaitEnd } from '../time/waiting.ts';
 import type { AnyMapOptions, ValueRules } from '../api/any-map-options.ts';
@@ -74,8 +74,7 @@ export class Maps {
     const map = encodeMapName(name);
     const settings = settingsOf(options);
     for (;;) {
-      if (this.#closed)
-        throw new HoldfastError('closed', 'the registry is closed: use a new client');
+      if (this.#closed) throw registryClosed();
       const known = this.#opened.get(map);
       if (known !== undefined) checkSameSettings(name, known.settings, settings);
       if (known === undefined) {
@@ -112,7 +111,7 @@ export class Maps {
 
   close(): void {
     this.#closed = true;
-    const error = new HoldfastError('closed', 'the registry is closed: use a new client');
+    const error = registryClosed();
     for (const { controller } of this.#opened.values()) controller.abort(error);
   }
 

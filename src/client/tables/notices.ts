@@ -13,6 +13,7 @@ import {
   readNotices,
   sessionEnded,
 } from './notice-page.ts';
+import { registryClosed } from '../link/errors.ts';
 import { noticeOf } from './table-values.ts';
 import { watchKeys } from '../watches/open-watch.ts';
 import { type OpenWatch, watchUntil } from '../watches/watch-until.ts';
@@ -405,7 +406,7 @@ export class NoticeConsumers {
   }
 
   close(): void {
-    const closed = new HoldfastError('closed', 'the registry is closed: use a new client');
+    const closed = registryClosed();
     for (const stream of this.#all) stream.end(closed);
   }
 }
