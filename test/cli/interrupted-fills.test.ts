@@ -160,13 +160,13 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
 
 type Outcome = 'all data' | 'refused' | 'no store';
 
+const IS_INTERRUPTED =
+  /was interrupted: (repeat that (copy|restore)|run (the same recover|`holdfast change-store`))/;
+
 /** Starts a node as `serve` does. */
 async function outcomeOf(data: string): Promise<Outcome> {
   const started = await start(data).catch((error: Error) => {
-    assert.match(
-      error.message,
-      /was interrupted: (repeat that (copy|restore)|run (the same recover|`holdfast change-store`))/,
-    );
+    assert.match(error.message, IS_INTERRUPTED);
   });
   if (started === undefined) return 'refused';
   await using node = started;
