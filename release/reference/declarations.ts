@@ -145,7 +145,8 @@ export class DeclarationReader {
       if (isPropertyDeclaration(node) && isPrivateIdentifier(node.name)) {
         edits.push({ from: node.getStart(), to: node.end, text: '' });
       } else if (isIndexedAccessTypeNode(node) && this.#isReplaced(node)) {
-        edits.push({ from: node.getStart(), to: node.end, text: this.#typeText(node) });
+        // A union before `[]` needs the parentheses. The formatter removes those that are needless.
+        edits.push({ from: node.getStart(), to: node.end, text: `(${this.#typeText(node)})` });
       } else if (isInterfaceDeclaration(node)) {
         edits.push(...this.#basesResolved(node));
         node.members.forEach(visit);
