@@ -54,9 +54,8 @@ test('[CLI-125] checking a history does not load the code of a cluster', () => {
 
 test('V8 knows every option that serve sets', () => {
   const module = new URL('src/cli/v8-options.js', BUILD).href;
-  const code = `import { tuneCollector, tuneCompiler } from '${module}';
-tuneCollector();
-tuneCompiler();`;
+  const code = `import { tuneCollector } from '${module}';
+tuneCollector();`;
   const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', code], {
     encoding: 'utf8',
   });

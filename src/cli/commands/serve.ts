@@ -17,7 +17,7 @@ import { NodeLog } from '../node-log.ts';
 import { listenForStop, type StopRequest } from '../stop-request.ts';
 import { createStore, checkHasData } from '../store-choice.ts';
 import { errorWithFileNames, tlsFiles, withFileNames } from '../tls-files.ts';
-import { tuneCollector, tuneCompiler } from '../v8-options.ts';
+import { tuneCollector } from '../v8-options.ts';
 
 const SERVE_HELP = `
 Each flag can also be set by an environment variable, or a line of the --config file: --log-level
@@ -138,7 +138,6 @@ async function startNode(
   const { Holdfast } = await import('../../index.ts');
   const start = async (): Promise<HoldfastNode> => {
     const store = await createStore(kind, data ?? '');
-    tuneCompiler();
     return await Holdfast.start({
       ...options,
       store,
