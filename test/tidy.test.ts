@@ -346,10 +346,13 @@ test('there are no notes of unfinished work, focused tests or suppressed types',
 
 test('each export is used by another file or is part of a public entry', () => {
   const entries = ['src/index.ts', 'src/client/index.ts', 'src/log-store/conformance/index.ts'];
+  const fileCounts = new Map<string | undefined, number>();
+  for (const word of files.flatMap(({ text }) => [...new Set(text.match(/\w+/g))])) {
+    fileCounts.set(word, (fileCounts.get(word) ?? 0) + 1);
+  }
   const faults: string[] = [];
   for (const file of files.filter((one) => /^(src|adapters|jepsen-lite)\//.test(one.path))) {
     if (entries.includes(file.path) || file.path.endsWith('/index.ts')) continue;
-    const others = files.filter((one) => one.path !== file.path);
     const pattern =
       /^export (?:declare )?(?:abstract )?(?:const|let|function\*?|class|type|interface) (\w+)/gm;
     for (const [, name] of file.text.matchAll(pattern)) {
@@ -358,7 +361,7 @@ test('each export is used by another file or is part of a public entry', () => {
       const isType = new RegExp(`^export (type|interface) ${name}\\b`, 'm').test(file.text);
       // A type that only its own file uses may be part of another exported type.
       if (isType && usedHere) continue;
-      if (!others.some((other) => word.test(other.text))) faults.push(`${file.path}: ${name}`);
+      if (fileCounts.get(name) === 1) faults.push(`${file.path}: ${name}`);
     }
   }
   assert.deepEqual(faults, []);
