@@ -4,10 +4,8 @@ import { existsSync } from 'node:fs';
 
 const modules = new URL('../dist/jepsen-lite/cli/main.js', import.meta.url);
 const joined = new URL('../dist/bundle/check/main.js', import.meta.url);
-// The package also has `check` joined into a few files, which load faster. A checkout runs the
-// modules, because a build does not renew the joined files.
-const isCheckout = existsSync(new URL('../src', import.meta.url));
-const main = process.argv[2] === 'check' && existsSync(joined) && !isCheckout ? joined : modules;
+// The bundle of `check` loads faster. In a checkout, a build removes it once it is out of date.
+const main = process.argv[2] === 'check' && existsSync(joined) ? joined : modules;
 if (existsSync(main)) {
   await import(main.href);
 } else {

@@ -13,7 +13,11 @@ export type InProcessKind = 'counter' | 'registry' | 'embedded';
  * a state machine beside the registry, and to the registry itself.
  */
 export type MachineKind =
-  'typed map' | 'raw map' | 'registry put' | 'client command' | 'client put';
+  | 'typed map'
+  | 'raw map'
+  | 'registry put'
+  | 'client command'
+  | 'client put';
 
 export interface InProcessSpec {
   readonly kind: InProcessKind | MachineKind;

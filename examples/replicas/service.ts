@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { Holdfast, MemoryLogStore } from 'holdfast';
 
 const { LISTEN = '', DIRECTORY = '' } = process.env;
 

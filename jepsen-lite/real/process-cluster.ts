@@ -8,7 +8,8 @@ import type { Guard } from './guard.ts';
 import { ManagedProcess } from './managed-process.ts';
 import type { StoreChoice } from './store-module.ts';
 
-const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
+/** The file of the command `holdfast`. */
+export const CLI: string = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 const STOP_TIMEOUT_MS = 10_000;
 /** Log lines kept per node for the report of a failure. */
 const KEPT_LINES = 200;

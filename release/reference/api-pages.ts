@@ -1,5 +1,5 @@
 /** The public API as Markdown: a page of all names, and one for each entry of the package. */
-import { format } from 'prettier';
+import { format } from 'oxfmt';
 import { FIRST_NAMES, TASK_TITLES, taskOf } from './api-tasks.ts';
 import type { Declared, Kind } from './declarations.ts';
 import { GENERATED, inCells, type Page } from './page.ts';
@@ -195,12 +195,10 @@ async function entryText(page: EntryPage, places: Places): Promise<string> {
 }
 
 async function declaredText(one: Declared, file: string, places: Places): Promise<string> {
-  const formatted = await format(one.code, {
-    parser: 'typescript',
-    printWidth: 100,
-    singleQuote: true,
-  });
-  const code = formatted.replaceAll(/^(export )?(declare )?/gm, '').trim();
+  const formatted = await format('api.d.ts', one.code, { printWidth: 100, singleQuote: true });
+  const [error] = formatted.errors;
+  if (error !== undefined) throw new Error(`${one.name} cannot be formatted: ${error.message}`);
+  const code = formatted.code.replaceAll(/^(export )?(declare )?/gm, '').trim();
   const uses = one.uses.toSorted(byName).map((used) => linkTo(used, file, places));
   const parts = [
     `### \`${one.name}\``,

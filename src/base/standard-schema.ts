@@ -8,7 +8,8 @@ interface Issue {
 
 /** What a schema returns: the value that it made, or the rules that are broken. */
 export type Validation<Output> =
-  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly Issue[] };
 
 /** The part of Standard Schema (version 1) that is needed here. */
 export interface StandardSchema<Input, Output> {

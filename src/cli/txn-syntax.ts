@@ -10,7 +10,10 @@ import { usageError } from './exit.ts';
 
 /** The result of one operation in a transaction. */
 export type OpOutcome =
-  RegistryRecord | number | undefined | { readonly records: readonly RegistryRecord[] };
+  | RegistryRecord
+  | number
+  | undefined
+  | { readonly records: readonly RegistryRecord[] };
 
 /** An operation, and the words that it was parsed from. */
 export interface TypedOp {

@@ -46,7 +46,11 @@ export interface Activity {
  * violation, or a certificate that is no longer trusted.
  */
 export type DisconnectCause =
-  Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol' | 'certificate';
+  | Exclude<Phase, 'busy'>
+  | 'memory'
+  | 'capacity'
+  | 'protocol'
+  | 'certificate';
 
 /**
  * Reports a connection's phase and memory use. The tracker polls these instead of being notified,

@@ -100,7 +100,7 @@ export class Queues {
     const bytes = Queues.bytesOf(data, queue, key, traceparent);
     const lane = Lane.waiting;
     // All properties are named: with a spread that adds some, an add took 27 us instead of 14.
-    // prettier-ignore
+    // oxfmt-ignore
     const job = {
       queue, number, due, key, traceparent, isScheduled, bytes,
       lane, at: due, attempt: 0, lost: 0, token: 0,

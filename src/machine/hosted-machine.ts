@@ -247,7 +247,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
     // Without the registry there is no date, and the caller is always a program that embeds a node.
     const [date, caller] = 'caller' in call ? [call.date, call.caller] : [Number.NaN, OWN_PROGRAM];
-    // prettier-ignore
+    // oxfmt-ignore
     return {
       index, term, time, date, version, caller, random,
       effect, keys, emit, after, at, schedule, unschedule, cancel,

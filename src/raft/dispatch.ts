@@ -35,7 +35,8 @@ interface Ignored {
   readonly ignored: string;
 }
 type Reaction<R extends Role, T extends Message['type']> =
-  ((core: Core, role: RoleOf<R>, message: MessageOf<T>) => void) | Ignored;
+  | ((core: Core, role: RoleOf<R>, message: MessageOf<T>) => void)
+  | Ignored;
 type Reactions<R extends Role> = { readonly [T in Message['type']]: Reaction<R, T> };
 type AnyReaction = ((core: Core, role: RoleState, message: Message) => void) | Ignored;
 
@@ -197,7 +198,8 @@ export function receive(core: Core, message: Message): string | undefined {
   }
   if (message.term < core.term) {
     const reaction = staleReactions[message.type] as
-      ((core: Core, message: Message) => void) | Ignored;
+      | ((core: Core, message: Message) => void)
+      | Ignored;
     if (typeof reaction !== 'function') return reaction.ignored;
     reaction(core, message);
     return undefined;

@@ -189,7 +189,12 @@ export interface ReliefMessage {
 }
 
 export type PeerMessage =
-  Message | ForwardRequest | ForwardResponse | StateHash | StateDetail | ReliefMessage;
+  | Message
+  | ForwardRequest
+  | ForwardResponse
+  | StateHash
+  | StateDetail
+  | ReliefMessage;
 
 export interface TransportHandlers {
   /** Returns this node's identity, as sent to the peer `listener`. Called for every connection. */

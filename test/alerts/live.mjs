@@ -46,7 +46,7 @@ async function watch(directory, begin) {
   const nodes = IDS.map((id, i) => {
     const options = ['--id', id, '--listen', endpoints[i], '--peers', peers, '--store', 'memory'];
     options.push('--machines', machines);
-    return begin(process.execPath, 'dist/src/cli/main.js', 'serve', ...options);
+    return begin(process.execPath, 'bin/holdfast.js', 'serve', ...options);
   });
   configure(directory, endpoints);
   const prometheus = begin(
@@ -93,7 +93,7 @@ async function watch(directory, begin) {
   const [listen, http] = await freeAddresses(2);
   const files = certificates(directory);
   const nodeFlags = ['--listen', listen, '--http', `http://${http}`, '--store', 'memory'];
-  begin(process.execPath, 'dist/src/cli/main.js', 'serve', '--id', 'x', ...nodeFlags, ...files);
+  begin(process.execPath, 'bin/holdfast.js', 'serve', '--id', 'x', ...nodeFlags, ...files);
   const config = join(directory, 'prometheus.yml');
   const targets = readFileSync(config, 'utf8').replace(
     `- ${endpoints[0]}`,

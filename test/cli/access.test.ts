@@ -5,11 +5,9 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { oneNode } from './one-node.ts';
-import { runCli, startCli } from './run-cli.ts';
+import { MAIN, runCli, startCli } from './run-cli.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const cluster = oneNode();
 const { ok, rejected } = cluster;
 

@@ -5,10 +5,9 @@ import { lstatSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { oneNode } from './one-node.ts';
+import { MAIN } from './run-cli.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const node = oneNode();
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-streams-'));
 after(() => rmSync(directory, { recursive: true }));

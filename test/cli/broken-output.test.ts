@@ -5,14 +5,11 @@ import { once } from 'node:events';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { MAIN } from './run-cli.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
-/** The command as it is installed. */
-const PROGRAM = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 const NO_FULL_DEVICE = existsSync('/dev/full') ? false : 'there is no /dev/full';
 
 interface Server {
@@ -118,7 +115,7 @@ test('[CLI-502] after nohup the end of the terminal ends no command', async () =
   const [port] = await freePorts(1);
   const wait = ['get', 'k', '--timeout', '60s', '--endpoints', `127.0.0.1:${port}`];
   const env = { ...process.env, _: '/usr/bin/nohup' };
-  const child = spawn(process.execPath, [PROGRAM, ...wait], { stdio: 'ignore', env });
+  const child = spawn(process.execPath, [MAIN, ...wait], { stdio: 'ignore', env });
   const ended = once(child, 'exit');
   // Send SIGHUP only once the program runs.
   await sleep(3_000);

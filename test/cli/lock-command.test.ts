@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { separateCommand } from '../../src/cli/command-words.ts';
 import { statOf } from '../../src/cli/locked-processes.ts';
@@ -11,9 +10,9 @@ import { createProgram } from '../../src/cli/program.ts';
 import { until } from '../embed/support/cluster.ts';
 import { oneNode } from './one-node.ts';
 import type { RunningCli } from './run-cli.ts';
+import { MAIN } from './run-cli.ts';
 
 const node = oneNode();
-const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const SCRIPT = spawnSync('script', ['--version'], { encoding: 'utf8' });
 const NO_TERMINAL = SCRIPT.stdout?.includes('util-linux') ? false : 'it takes util-linux';
 

@@ -197,7 +197,7 @@ async function keepsTheRegistryOfAThread(): Promise<void> {
   await using replicas = new Replicas(await freeAddresses(3));
   const [listen, ...lost] = replicas.addresses;
   const options = JSON.stringify({ discover: replicas.addresses, listen, create: true });
-  const code = `import('${new URL('../../src/index.js', import.meta.url).href}').then((all) =>
+  const code = `import('${import.meta.resolve('holdfast')}').then((all) =>
     all.Holdfast.serveThread({ ...${options}, store: new all.MemoryLogStore() }))`;
   for (const address of lost) replicas.start(address);
   const node = await Holdfast.start({ thread: new Worker(code, { eval: true }), log: () => {} });

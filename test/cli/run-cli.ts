@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { createProgram } from '../../src/cli/program.ts';
 import { runHere } from './run-here.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
+/** The file of the command `holdfast`. */
+export const MAIN: string = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 
 export interface CliResult {
   readonly code: number | null;

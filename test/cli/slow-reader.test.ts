@@ -4,11 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { connect } from '../../src/client/index.ts';
 import { oneNode } from './one-node.ts';
+import { MAIN } from './run-cli.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const ITEMS = 5;
 const node = oneNode();
 

@@ -1,14 +1,13 @@
 /** A project outside of the checkout that has Holdfast installed, as its users do. */
-import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const checkout = join(here, '../..');
-/** The code of the package, and the files that bundle it. */
-const PACKAGE = ['package.json', 'bin', 'dist/src', 'dist/adapters', 'dist/jepsen-lite', 'release'];
+const CODE = ['bin', 'dist/src', 'dist/bundle', 'dist/adapters', 'dist/jepsen-lite'];
 
 /**
  * Returns the project's folder, which has copies of the programs beside this file. Packages other
@@ -28,9 +27,13 @@ export function createProject() {
   return project;
 }
 
-/** Copies the present build, and bundles it as `npm pack` does: users run the bundle. */
+/** Copies the present build, with the bundle that users run. */
 export function installBuild(folder) {
-  for (const path of PACKAGE) cpSync(join(checkout, path), join(folder, path), { recursive: true });
+  if (!existsSync(join(checkout, 'dist/bundle/main.js'))) {
+    throw new Error('the build has no bundle: run `npm run build:all` first');
+  }
+  for (const path of ['package.json', ...CODE]) {
+    cpSync(join(checkout, path), join(folder, path), { recursive: true });
+  }
   symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
-  execFileSync('npm', ['run', '-s', 'build:bundle'], { cwd: folder, stdio: 'inherit' });
 }

@@ -10,7 +10,8 @@ import {
 } from '../../src/index.ts';
 import { SETTINGS, until } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
-import { counter, nodeWorker } from './support/thread-parts.ts';
+import { counter } from './support/counter.ts';
+import { nodeWorker } from './support/thread-parts.ts';
 
 const request = new AsyncLocalStorage<string>();
 /** The contexts in which each callback has run. */

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../src/index.ts';
 import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { counter } from './support/counter.ts';
 import { Program } from './support/signalled-program.ts';
-import { counter } from './support/thread-parts.ts';
 
 const PARTS = new URL('support/thread-parts.js', import.meta.url).href;
 
@@ -17,7 +17,8 @@ const CRASHES = {
 /** A replica whose handler ends its process at the first attempt of the first effect. */
 function replica(listen: string, discover: string[], attempts: number, crash: string): Program {
   return new Program(`
-    import { counter } from '${PARTS}';
+    import { counterOf } from '${PARTS}';
+    const counter = counterOf(defineStateMachine);
     const node = await Holdfast.start({
       ...${JSON.stringify({ listen, discover })},
       create: true, store: new MemoryLogStore(), machines: { counter }, log: (_, line) => say(line),

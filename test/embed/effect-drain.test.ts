@@ -5,7 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { SETTINGS, until } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
-import { counter, nodeWorker } from './support/thread-parts.ts';
+import { counter } from './support/counter.ts';
+import { nodeWorker } from './support/thread-parts.ts';
 
 const LONE = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS };
 const machines = { counter };

@@ -10,7 +10,8 @@ import {
   type ThreadOptions,
 } from '../../src/index.ts';
 import { freeAddresses, until } from './support/cluster.ts';
-import { counter, nodeWorker } from './support/thread-parts.ts';
+import { counter } from './support/counter.ts';
+import { nodeWorker } from './support/thread-parts.ts';
 
 type Nodes = readonly [HoldfastNode, HoldfastNode, HoldfastNode];
 

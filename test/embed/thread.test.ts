@@ -9,7 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { connect, Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { freeAddresses, until } from './support/cluster.ts';
-import { counter, nodeWorker } from './support/thread-parts.ts';
+import { counter } from './support/counter.ts';
+import { nodeWorker } from './support/thread-parts.ts';
 import type { Report } from './support/thread-program.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);

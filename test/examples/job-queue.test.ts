@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import jobsTest from '../../examples/job-queue/jobs-test.ts';
-import { simulate } from '../../jepsen-lite/index.ts';
+import { simulate } from 'holdfast/jepsen-lite';
 
 test('the job queue does each job once, also under faults', async () => {
   const save = await mkdtemp(join(tmpdir(), 'holdfast-job-queue-'));

@@ -269,9 +269,9 @@ test('[CHECK-411] what was read of a transaction shows that it happened', () => 
   const unknown = open(1, 'txn', 0, { value: half });
   const [seesBoth, seesNone] = [[1], []].map((x) => [x, x.map((one) => one + 1)]);
   for (const [x, y] of [seesBoth!, seesNone!]) {
-    assertOk(transactions, [unknown, txn([['r', 'x', x], ['r', 'y', y]])]); // prettier-ignore
+    assertOk(transactions, [unknown, txn([['r', 'x', x], ['r', 'y', y]])]); // oxfmt-ignore
   }
-  const seesHalf = txn([['r', 'x', [1]], ['r', 'y', []]]); // prettier-ignore
+  const seesHalf = txn([['r', 'x', [1]], ['r', 'y', []]]); // oxfmt-ignore
   assert.equal(transactions.check([unknown, seesHalf]).type, 'illegal');
 });
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { testLogStoreUnderFaults } from '../../jepsen-lite/index.ts';
+import { testLogStoreUnderFaults } from 'holdfast/jepsen-lite';
 import { JournalLogStore } from '../../examples/swap-the-store/journal-log-store.ts';
 import type { LogStore, WriteBatch } from '../../src/index.ts';
 

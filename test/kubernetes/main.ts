@@ -70,6 +70,8 @@ if (!names.every((name) => all.includes(name))) {
 }
 const folder = resolve(values.programs ?? install());
 const etcds = { oldest: etcdIn(folder), newest: newestEtcd() };
+// Nothing is installed from here on, and reading these certificates slows the start of each node.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-kubernetes-'));
 const guard = Guard.start(directory);
 try {

@@ -4,17 +4,15 @@ import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { InstalledEtcd } from '../../bench/peers/newest-etcd.ts';
-import { freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
+import { CLI, freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import { certify, type Certified } from '../embed/support/certificates.ts';
 import { EtcdClient } from '../etcd/support/client.ts';
 import type { Programs, Running } from './programs.ts';
 import { until } from './waits.ts';
 
-const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const ETCDCTL_TIMEOUTS = ['--dial-timeout=60s', '--command-timeout=60s'];
 const EVERYTHING = { key: Uint8Array.of(0), range_end: Uint8Array.of(0) };
 

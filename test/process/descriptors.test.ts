@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 
 const LIMIT = 400;
-const LIBRARY = new URL('../../src/index.js', import.meta.url).href;
+const LIBRARY = import.meta.resolve('holdfast');
 
 const PROGRAM = `
   import { closeSync, openSync } from 'node:fs';

@@ -8,9 +8,8 @@ import { test } from 'node:test';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 
-/** Runs a module that finds `root`, `ports` and the library's names, and returns what it prints. */
+/** Runs a module that finds `addresses` and the library's names, and returns what it prints. */
 async function run(body: string): Promise<string> {
-  const root = new URL('../../', import.meta.url);
   const ports = await freePorts(3);
   const code = `
     import cluster from 'node:cluster';
@@ -19,8 +18,8 @@ async function run(body: string): Promise<string> {
     const { setTimeout } = timers;
     timers.setTimeout = (call, ms, ...rest) =>
       setTimeout((...all) => (fired.push(ms), call(...all)), ms, ...rest);
-    const { Holdfast, MemoryLogStore } = await import('${root.href}src/index.js');
-    const { connect } = await import('${root.href}src/client/index.js');
+    const { Holdfast, MemoryLogStore } = await import('${import.meta.resolve('holdfast')}');
+    const { connect } = await import('${import.meta.resolve('holdfast/client')}');
     const addresses = ${JSON.stringify(ports.map((port) => `127.0.0.1:${port}`))};
     ${body}`;
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-endings-'));

@@ -1,5 +1,5 @@
 /** A node with a machine whose command `exit` ends the process without an error. */
-import { defineStateMachine, FileLogStore, Holdfast, type LogLevel } from '../../src/index.ts';
+import { defineStateMachine, FileLogStore, Holdfast, type LogLevel } from 'holdfast';
 
 export interface ExitingNodeOptions {
   readonly id: string;

@@ -1,6 +1,6 @@
 /** A process with one node or replica that runs the ledger. It ends with its parent. */
 import { readFileSync } from 'node:fs';
-import { FileLogStore, Holdfast } from '../../src/index.ts';
+import { FileLogStore, Holdfast } from 'holdfast';
 import { ledgerOf, type Edition } from './ledger.ts';
 
 export interface LedgerOptions {

@@ -1,10 +1,5 @@
 /** One state machine, as its code changes over the years. */
-import {
-  defineStateMachine,
-  ofType,
-  StateMap,
-  type StateMachineDefinition,
-} from '../../src/index.ts';
+import { defineStateMachine, ofType, StateMap, type StateMachineDefinition } from 'holdfast';
 
 export type Edition = 'first' | 'refactored' | 'wrong' | 'migrating';
 

@@ -14,16 +14,16 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
-import { statusOf } from '../../src/client/index.ts';
-import { connect, FileLogStore, restoreBackup, saveBackup } from '../../src/index.ts';
-import type { HoldfastClient } from '../../src/index.ts';
+import { statusOf } from 'holdfast/client';
+import { connect, FileLogStore, restoreBackup, saveBackup } from 'holdfast';
+import type { HoldfastClient } from 'holdfast';
 import type { LedgerOptions } from './ledger-node.ts';
 import { compoundDebts, ledgerOf, type Edition } from './ledger.ts';
 
-const CUSTOMERS = 300_000;
+const { EARLIER_NODE, TEST_QUICK } = process.env;
+const CUSTOMERS = TEST_QUICK === undefined ? 300_000 : 60_000;
 const PER_IMPORT = 10_000;
 const PATIENT = { timeout: '60s' } as const;
-const { EARLIER_NODE, TEST_QUICK } = process.env;
 const ledger = ledgerOf('first');
 
 interface Running {

@@ -5,7 +5,7 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { existsSync, readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { Holdfast, MemoryLogStore, type RegistryNodeOptions } from '../../src/index.ts';
+import { Holdfast, MemoryLogStore, type RegistryNodeOptions } from 'holdfast';
 
 export type SmallOptions = Partial<Omit<RegistryNodeOptions, 'store' | 'log'>>;
 

@@ -1,7 +1,7 @@
 /** What the replicas and their outside client share. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineStateMachine, StateMap } from '../../dist/src/index.js';
+import { defineStateMachine, StateMap } from 'holdfast';
 
 const CALL_EVERY_MS = 50;
 const pem = (name) =>

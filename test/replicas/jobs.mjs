@@ -1,7 +1,7 @@
 /** Jobs with default options in real replicas. Their handlers ignore `signal`, as many do. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from '../../dist/src/index.js';
+import { connect } from 'holdfast';
 import { until } from './listings.mjs';
 
 const ADD_EVERY_MS = 100;

@@ -7,7 +7,7 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freeRange } from '../../dist/jepsen-lite/real/process-cluster.js';
-import { connect } from '../../dist/src/index.js';
+import { connect } from 'holdfast';
 import { blocksOf } from '../../dist/test/docs/pages.js';
 
 const PATIENCE_MS = 120_000;

@@ -12,7 +12,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from '../../dist/src/index.js';
+import { connect } from 'holdfast';
 import { callSteadily, shared, tally, trust } from './common.mjs';
 import { startDns } from './dns.mjs';
 import { idleMsWithin } from './idle-time.mjs';

@@ -1,5 +1,5 @@
 /** One replica of a service under load: `node replica.mjs JSON`, with a channel to its parent. */
-import { FileLogStore, Holdfast } from '../../dist/src/index.js';
+import { FileLogStore, Holdfast } from 'holdfast';
 import { callSteadily, shared, tally } from './common.mjs';
 
 const REPORT_MS = 100;

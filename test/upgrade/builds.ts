@@ -101,7 +101,7 @@ function bundle(release: Release, directory: string): void {
   const packages = join(directory, 'node_modules');
   if (!checkOut(release, directory)) symlinkSync(resolve('node_modules'), packages);
   run('npm', ['run', 'prepack'], directory);
-  // Beside its sources, the command `holdfast` runs the modules instead of the bundle.
+  // Beside its sources, the command `holdfast` up to 0.4.0 runs the modules instead of the bundle.
   rmSync(join(directory, 'src'), { recursive: true });
 }
 

@@ -21,7 +21,8 @@ export interface Conflict {
 }
 
 type WriteOrder =
-  { readonly type: 'found' | 'gaveUp' } | { readonly type: 'none'; readonly conflict: Conflict };
+  | { readonly type: 'found' | 'gaveUp' }
+  | { readonly type: 'none'; readonly conflict: Conflict };
 
 interface Decision {
   readonly pair: Pair;

@@ -23,7 +23,13 @@ export interface AmbientValues {
 export const USUAL: AmbientValues = { clock: 'usual', chance: 'usual', isElsewhere: false };
 
 export type Phase =
-  'apply' | 'migrate' | 'snapshot' | 'restore' | 'state' | 'constructor' | 'a module';
+  | 'apply'
+  | 'migrate'
+  | 'snapshot'
+  | 'restore'
+  | 'state'
+  | 'constructor'
+  | 'a module';
 
 /** One use of an ambient input, such as the clock, by a state machine. */
 export interface Use {

@@ -14,7 +14,12 @@ export type Value = Uint8Array | JsonValue;
 
 /** Any value that JSON can represent. */
 export type JsonValue =
-  string | number | boolean | null | readonly JsonValue[] | { readonly [name: string]: JsonValue };
+  | string
+  | number
+  | boolean
+  | null
+  | readonly JsonValue[]
+  | { readonly [name: string]: JsonValue };
 
 /** A number of milliseconds, or a string such as `'250ms'`, `'10s'`, `'5m'`, `'2h'`, `'1d'`. */
 export type Duration = number | string;

@@ -99,7 +99,9 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
  * - A list of `host:port`, or a function that returns one. The function is called repeatedly.
  */
 export type Discover =
-  string | readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
+  | string
+  | readonly string[]
+  | (() => readonly string[] | Promise<readonly string[]>);
 
 /** Options of `connect` and `statusOf` for a cluster whose addresses change. */
 export interface DiscoverOptions extends Omit<ConnectOptions, 'endpoints'> {

@@ -39,7 +39,8 @@ export interface TreePoint {
 
 /** The result of `HashTree.lock`. `holder` is the session that holds the lock on the hash trees. */
 export type TreeLocked =
-  ({ readonly type: 'ok' } & TreePoint) | { readonly type: 'locked'; readonly holder: number };
+  | ({ readonly type: 'ok' } & TreePoint)
+  | { readonly type: 'locked'; readonly holder: number };
 /** The result of `HashTree.update`: `not_allowed` if another session has locked the hash trees. */
 export type TreeUpdated =
   | ({ readonly type: 'ok' } & TreePoint)
@@ -86,7 +87,8 @@ export interface NamedTreeHash {
 }
 /** The result of `bucket` and `keyHashes`. */
 export type TreeHashes =
-  ({ readonly type: 'ok'; readonly hashes: readonly NamedTreeHash[] } & TreePoint) | TreeUnready;
+  | ({ readonly type: 'ok'; readonly hashes: readonly NamedTreeHash[] } & TreePoint)
+  | TreeUnready;
 
 /** A key in which two replicas differ. */
 export interface KeyDifference {

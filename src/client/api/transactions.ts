@@ -106,7 +106,11 @@ export interface Transaction<Then extends Operations, Else extends Operations> {
  * absent key.
  */
 export type Expected =
-  string | Uint8Array | { readonly modRevision: number } | { readonly value: Value } | undefined;
+  | string
+  | Uint8Array
+  | { readonly modRevision: number }
+  | { readonly value: Value }
+  | undefined;
 /**
  * The result of a swap. `record` is the key after the swap; when nothing was swapped, it is the
  * current record that did not match.

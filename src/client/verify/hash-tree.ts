@@ -58,7 +58,8 @@ type Ready = Extract<TreeState, { readonly type: 'ready' }>;
 
 /** The response of one tree, or the reason why it is not ready. */
 export type TreeReply =
-  { readonly type: 'ok'; readonly state: Ready; readonly result: TreeResponse } | TreeUnready;
+  | { readonly type: 'ok'; readonly state: Ready; readonly result: TreeResponse }
+  | TreeUnready;
 
 /** Locks, reads and compares the hash trees of the replicas. */
 export class ClientHashTree implements HashTree {

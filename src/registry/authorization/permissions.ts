@@ -6,7 +6,8 @@ import type { KeyRange } from '../schema/types.ts';
 
 /** A request must meet all of its requirements. One permission of `anyOf` is enough. */
 export type Requirement =
-  RequiredPermission | { readonly type: 'either'; readonly anyOf: readonly RequiredPermission[] };
+  | RequiredPermission
+  | { readonly type: 'either'; readonly anyOf: readonly RequiredPermission[] };
 
 export type Requirements = readonly Requirement[];
 

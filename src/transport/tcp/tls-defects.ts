@@ -24,7 +24,13 @@ import {
  * - `unfinished`: the handshake ends before the certificate is verified.
  */
 export type DefectKind =
-  'expired' | 'early' | 'authority' | 'issuer' | TlsRole | 'rejected' | 'unfinished';
+  | 'expired'
+  | 'early'
+  | 'authority'
+  | 'issuer'
+  | TlsRole
+  | 'rejected'
+  | 'unfinished';
 
 const NEEDED_FOR = { server: 'accept connections', client: 'connect to its peers' } as const;
 

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
-const HOLDFAST = new URL('../../../src/index.js', import.meta.url).href;
+const HOLDFAST = import.meta.resolve('holdfast');
 /**
  * What every program has. `allowed()` resolves at the next `proceed` of the test, and `alone()`
  * returns the options of a single node.
  */
 const PRELUDE = `
 import { once } from 'node:events';
-import { Holdfast, MemoryLogStore } from '${HOLDFAST}';
+import { defineStateMachine, Holdfast, MemoryLogStore } from '${HOLDFAST}';
 const say = console.log;
 const allowed = () => once(process.stdin, 'data');
 const alone = () => ({ id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() });

@@ -1,9 +1,10 @@
 /** The file of a Worker that serves a node: see `nodeWorker`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
-import { FileLogStore, Holdfast, MemoryLogStore } from '../../../src/index.ts';
-import { block, counter, type Fault } from './thread-parts.ts';
+import { defineStateMachine, FileLogStore, Holdfast, MemoryLogStore } from 'holdfast';
+import { block, counterOf, type Fault } from './thread-parts.ts';
 
+const counter = counterOf(defineStateMachine);
 const { path, listensFirst, sticksAtOpen, ...options } = workerData.options;
 if (listensFirst === true) {
   parentPort!.once('message', () => undefined);

@@ -1,9 +1,15 @@
 import { MessageChannel, Worker, type ResourceLimits } from 'node:worker_threads';
-import { defineStateMachine } from '../../../src/index.ts';
-import type { CommandContext, StateMachineDefinition } from '../../../src/index.ts';
+import type {
+  CommandContext,
+  defineStateMachine,
+  StateMachineDefinition,
+} from '../../../src/index.ts';
 
-export const counter: StateMachineDefinition<null, number, undefined, undefined, number, null> =
-  defineStateMachine({
+export type Counter = StateMachineDefinition<null, number, undefined, undefined, number, null>;
+
+/** A machine belongs to one copy of the library: tests use the modules, and programs the bundle. */
+export function counterOf(define: typeof defineStateMachine): Counter {
+  return define({
     name: 'counter',
     state: () => ({ count: 0 }),
     apply(state, _command: null, { effect }: CommandContext<number, null>) {
@@ -11,6 +17,7 @@ export const counter: StateMachineDefinition<null, number, undefined, undefined,
       return state.count;
     },
   });
+}
 
 export function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);

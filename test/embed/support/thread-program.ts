@@ -3,8 +3,10 @@
  * message has it block for so many ms and report; null has it stop.
  */
 import { parentPort, workerData } from 'node:worker_threads';
-import { Holdfast } from '../../../src/index.ts';
-import { block, counter, nodeWorker } from './thread-parts.ts';
+import { defineStateMachine, Holdfast } from 'holdfast';
+import { block, counterOf, nodeWorker } from './thread-parts.ts';
+
+const counter = counterOf(defineStateMachine);
 
 export interface Report {
   readonly term: number;

@@ -1,7 +1,7 @@
 /** etcd's own end-to-end tests, which start our nodes in place of etcd. */
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EXCEPTIONS, NOT_MEANT } from './etcd-tests/exceptions.ts';
 import { runTests, type OnOutcome } from './etcd-tests/test-run.ts';
@@ -30,7 +30,7 @@ export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check
 
 async function runSuite(context: SuiteContext): Promise<void> {
   const { directory, guard, report, only, isQuick } = context;
-  const program = await buildTests(directory, await programsIn(directory));
+  const program = await buildTests(directory, programsIn(directory));
   const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
   const all = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
   const names = isQuick ? all.filter((name) => !isSpareVariant(name, all)) : all;
@@ -54,19 +54,14 @@ async function runSuite(context: SuiteContext): Promise<void> {
 }
 
 /** Creates the programs that the tests run as etcd and etcdctl. */
-async function programsIn(directory: string): Promise<string> {
+function programsIn(directory: string): string {
   const programs = join(directory, 'bin');
   mkdirSync(programs);
   symlinkSync('/usr/bin/etcdctl', join(programs, 'etcdctl'));
-  // Hundreds of nodes start, and loading one file takes half as long as loading all modules.
-  symlinkSync(resolve('node_modules'), join(directory, 'node_modules'));
-  const command = join(directory, 'etcd.mjs');
-  const output = ['--file', command, '--inlineDynamicImports'];
-  await run('node_modules/.bin/rollup', [COMMAND, ...output, '--silent']);
   const etcd = join(programs, 'etcd');
   writeFileSync(
     etcd,
-    `#!/bin/sh\nunset NODE_EXTRA_CA_CERTS\nexec '${process.execPath}' '${command}' "$@"\n`,
+    `#!/bin/sh\nunset NODE_EXTRA_CA_CERTS\nexec '${process.execPath}' '${COMMAND}' "$@"\n`,
   );
   chmodSync(etcd, 0o755);
   return programs;

@@ -3,11 +3,10 @@ import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { newestEtcd } from '../../../bench/peers/newest-etcd.ts';
-import { ProcessCluster } from '../../../jepsen-lite/real/process-cluster.ts';
+import { CLI, ProcessCluster } from '../../../jepsen-lite/real/process-cluster.ts';
 import { MIB } from '../../../src/base/index.ts';
 import { EtcdClient } from '../support/client.ts';
 import { bytes } from '../support/node.ts';
@@ -15,7 +14,6 @@ import { startEtcd } from './random-calls/etcd-server.ts';
 import { run, type Suite, type SuiteContext } from './suite.ts';
 import { leaderOf } from './three-nodes.ts';
 
-const CLI = fileURLToPath(new URL('../../../src/cli/main.js', import.meta.url));
 const LARGE = { key: bytes('large'), value: new Uint8Array(9 * MIB) };
 /** With keys of 100 bytes, one revision deletes more than the 1.5 MiB of a request to etcd. */
 const DELETED_KEYS = 17_000;

@@ -1,4 +1,4 @@
-import { defineStateMachine, StateMap, type StateMachineDefinition } from '../../../src/index.ts';
+import { defineStateMachine, StateMap, type StateMachineDefinition } from 'holdfast';
 
 export interface Add {
   readonly worker: number;

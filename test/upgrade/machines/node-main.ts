@@ -1,5 +1,5 @@
 /** The program of one node. Its variant is the version of its state machine; with 0 it has none. */
-import { FileLogStore, Holdfast } from '../../../src/index.ts';
+import { FileLogStore, Holdfast } from 'holdfast';
 import { runNode } from '../node-program.ts';
 import { counterOf } from './counter.ts';
 

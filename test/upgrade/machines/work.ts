@@ -1,5 +1,5 @@
 /** Clients that use a cluster all the time, and the checks of their results. */
-import { connect, HoldfastError, type HoldfastClient } from '../../../src/index.ts';
+import { connect, HoldfastError, type HoldfastClient } from 'holdfast';
 import { pause } from '../pace.ts';
 import { counterOf, type Counted } from './counter.ts';
 

@@ -113,7 +113,13 @@ export interface SessionUse {
 }
 
 export type NodeRole =
-  'leader' | 'follower' | 'candidate' | 'preCandidate' | 'learner' | 'joining' | 'stopped';
+  | 'leader'
+  | 'follower'
+  | 'candidate'
+  | 'preCandidate'
+  | 'learner'
+  | 'joining'
+  | 'stopped';
 
 export interface NodeView {
   readonly id: string;

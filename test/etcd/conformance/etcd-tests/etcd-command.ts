@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { FileLogStore, Holdfast, type RegistryNodeOptions } from '../../../../src/with-gateways.ts';
+import { FileLogStore, Holdfast, type RegistryNodeOptions } from 'holdfast';
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
