@@ -18,7 +18,13 @@ interface Manifest {
 }
 
 /** These checks take minutes, so they can be left to CI. */
-export const LONG_CHECKS = ['test', 'test:long', 'test:compat', 'test:upgrade'] as const;
+export const LONG_CHECKS: readonly string[] = [
+  'test',
+  'test:long',
+  'test:compat',
+  'test:upgrade',
+  'test:install',
+];
 /** The log store that the trial installation uses: its driver needs no compiler. */
 const DRIVER = 'classic-level';
 
@@ -40,7 +46,7 @@ export function stepsOf(version: string, leavesChecks: boolean): Step[] {
       return { title: `npm run ${name}`, run: () => run(['npm', 'run', '--silent', name]) };
     }),
     { title: 'compare its speed with the last release', run: () => checkSpeed(version) },
-    // Each build replaces the bundle by links to the modules, so no step may come between these.
+    // A build may replace the bundle by links to the modules, so no step may come between these.
     { title: 'bundle it', run: () => run(['npm', 'run', '--silent', 'build:bundle']) },
     { title: `pack ${file}`, run: () => pack(file) },
     { title: 'install it in an empty project, and use it', run: () => tryOut(file, version) },

@@ -10,8 +10,9 @@
  * values in each run; `PROPERTY_SEED=17` draws others.
  *
  * `--quick` selects the short form for CI. It sets TEST_QUICK, which shortens the longest sweeps.
- * With either flag it leaves out the files that `npm test` runs too, and with `--extremes` it does
- * not set HOLDFAST_LONG. With words, a file in `LONG` runs only if a word ends with its name.
+ * With either flag it leaves out the files that `npm test` runs too, and those in `FULL_ONLY`. With
+ * `--extremes` it does not set HOLDFAST_LONG. With words, a file in `LONG` runs only if a word ends
+ * with its name.
  *
  * A process that exceeds its time limit is killed. `TEST_TIMEOUT_S=60` sets another limit,
  * and 0 removes it.
@@ -163,6 +164,20 @@ const LONG = [
   'test/process/typed-settings.test.ts',
   'test/runner/ci-script.test.ts',
 ];
+/**
+ * The slowest tests of the test tools themselves: the fault kit and the conformance suite. Quicker
+ * files cover each of these tools, so `--quick` leaves them out.
+ */
+const FULL_ONLY = [
+  'test/examples/journal-conformance.test.ts',
+  'test/jepsen-lite/cli-files.test.ts',
+  'test/jepsen-lite/explain-machines.test.ts',
+  'test/jepsen-lite/own-store.test.ts',
+  'test/jepsen-lite/real-machine.test.ts',
+  'test/jepsen-lite/seed-runs.test.ts',
+  'test/jepsen-lite/user-coverage.test.ts',
+  'test/log-store/suite-mutants.test.ts',
+];
 /** At full length these bound how long a node is busy, so they run one at a time. */
 const EXTREMES = [
   'test/machine/extremes/total.test.ts',
@@ -196,7 +211,7 @@ const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
  * Each process first spends about 3 s on loading and optimizing the code, so many quick files share
  * one. Slow files need smaller groups, or the last process would run alone for minutes.
  */
-const FILES_PER_PROCESS = isLong ? 4 : wanted.length === 0 ? 30 : isQuick ? 10 : 4;
+const FILES_PER_PROCESS = isLong ? 5 : wanted.length === 0 ? 30 : isQuick ? 10 : 4;
 /** A file that measures the heap gets its own process, too. */
 const MEASURES_HEAP = /--expose-gc/;
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
@@ -239,7 +254,7 @@ function planned(paths) {
 function isWanted(path) {
   if (wanted.length > 0 && !wanted.some((part) => path.includes(part))) return false;
   if (isExtreme) return EXTREMES.includes(path) && (!isQuick || LONG.includes(path));
-  if (isLong && EXTREMES.includes(path)) return false;
+  if (isLong && (EXTREMES.includes(path) || (isQuick && FULL_ONLY.includes(path)))) return false;
   if (!LONG.includes(path)) {
     return !isLong || (!isQuick && readFileSync(path, 'utf8').includes('HOLDFAST_LONG'));
   }

@@ -6,6 +6,9 @@ on:
   push:
     branches: [main]
   pull_request:
+  # Each night the suites run in their full forms.
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
@@ -23,7 +26,10 @@ jobs:
         part: [test, long, extremes, replicas, etcd, upgrade, node, debian, platforms]
     runs-on: ubuntu-24.04
     # `.ci/run` ends earlier by itself, with its summary.
-    timeout-minutes: 100
+    timeout-minutes: 280
+    env:
+      CI_FULL: ${{ github.event_name == 'schedule' && 1 || 0 }}
+      CI_MINUTE_S: ${{ github.event_name == 'schedule' && 180 || 60 }}
     # The suites install Debian's packages as root, and create mount and network namespaces.
     # Their overlay mounts need a /tmp that is not itself an overlay.
     container:

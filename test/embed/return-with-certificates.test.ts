@@ -70,7 +70,7 @@ async function votes(id: string): Promise<void> {
   assert.equal(found?.text(), 'kept');
 }
 
-for (const rule of RULES) {
+for (const rule of process.env['TEST_QUICK'] === '1' ? RULES.slice(1, 2) : RULES) {
   test(`[NODE-114] after a snapshot, empty nodes get in by the rule ${rule}`, async () => {
     const settings = { trailingEntries: 1 };
     await Promise.all(INITIAL_MEMBERS.map((id) => start(id, INITIAL_MEMBERS, rule, settings)));

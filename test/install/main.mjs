@@ -5,6 +5,9 @@
  * against the types of the package. Compilers, bundlers and test runners follow: see
  * `projects.mjs`. Bun and Deno are in `runtimes.mjs`. It takes two to four minutes, and the npm
  * registry.
+ *
+ * `--quick` is the short form for CI. It builds the package only once, from git, and leaves out
+ * Rollup, webpack, the test runners, Bun and Deno.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -119,24 +122,35 @@ async function checkBundle(project) {
   console.log('bundle: jepsen-lite simulate shares its classes with the file of --machine');
 }
 
+/** Packs the package in this folder, and returns the path of the tarball. */
+async function pack(folder, ...options) {
+  await run(folder, 'npm', 'pack', '--pack-destination', directory, ...options);
+  const name = readdirSync(directory).find((file) => file.endsWith('.tgz'));
+  return join(directory, name);
+}
+
 async function main() {
   if (!existsSync(modules)) throw new Error('run `npm ci` first');
-  const [repository, clone] = [join(directory, 'holdfast.git'), join(directory, 'clone')];
+  const repository = join(directory, 'holdfast.git');
   await run(directory, 'git', 'clone', '--quiet', '--bare', checkout, repository);
-  await run(directory, 'git', 'clone', '--quiet', repository, clone);
-  console.log(`commit: ${(await run(clone, 'git', 'log', '-1', '--format=%h %s')).trim()}`);
-  symlinkSync(modules, join(clone, 'node_modules'));
-  await run(clone, 'npm', 'pack', '--pack-destination', directory);
-  const tarball = readdirSync(directory).find((file) => file.endsWith('.tgz'));
-
-  const packed = await checkInstall('tarball', join(directory, tarball));
-  await checkProjects(run, directory, join(directory, tarball));
-  await checkRuntimes(run, directory, join(directory, tarball));
-  await checkBundle(join(directory, 'tarball'));
+  console.log(`commit: ${(await run(repository, 'git', 'log', '-1', '--format=%h %s')).trim()}`);
   const fetched = await checkInstall('git', `git+file://${repository}`);
-  if (!packed.has('dist/bundle/main.js')) throw new Error('the package lacks the joined command');
-  if (!packed.has('dist/bundle/check/main.js'))
-    throw new Error('the package lacks the joined check');
+  for (const file of ['dist/bundle/main.js', 'dist/bundle/check/main.js']) {
+    if (!fetched.has(file)) throw new Error(`the package lacks ${file}`);
+  }
+  await checkBundle(join(directory, 'git'));
+  if (process.argv.includes('--quick')) {
+    const tarball = await pack(join(directory, 'git/node_modules/holdfast'), '--ignore-scripts');
+    return checkProjects(run, directory, tarball, true);
+  }
+
+  const clone = join(directory, 'clone');
+  await run(directory, 'git', 'clone', '--quiet', repository, clone);
+  symlinkSync(modules, join(clone, 'node_modules'));
+  const tarball = await pack(clone);
+  const packed = await checkInstall('tarball', tarball);
+  await checkProjects(run, directory, tarball, false);
+  await checkRuntimes(run, directory, tarball);
   const paths = new Set([...packed.keys(), ...fetched.keys()]);
   const different = [...paths].filter((path) => packed.get(path) !== fetched.get(path));
   if (different.length > 0) {

@@ -16,19 +16,22 @@ const SETTINGS = {
   commonjs: { module: 'commonjs', target: 'ES2021', skipLibCheck: true, ...strict },
   nodenext: { module: 'nodenext', target: 'ES2022', exactOptionalPropertyTypes: true, ...strict },
 };
-const BUNDLERS = ['esbuild', 'rollup@4', '@rollup/plugin-node-resolve', 'webpack@5', 'webpack-cli'];
-const TOOLS = ['typescript@5.9', '@types/node@20', 'tsx', 'jest@30', 'vitest', ...BUNDLERS];
+const TOOLS = ['typescript@5.9', '@types/node@20', 'tsx', 'esbuild'];
+const BUNDLERS = ['rollup@4', '@rollup/plugin-node-resolve', 'webpack@5', 'webpack-cli'];
+const SLOW_TOOLS = ['jest@30', 'vitest', ...BUNDLERS];
 
 /**
  * @param run runs a command in a folder and returns what it prints
  * @param tarball the packed package
+ * @param isQuick whether to leave out `SLOW_TOOLS`
  */
-export async function checkProjects(run, directory, tarball) {
+export async function checkProjects(run, directory, tarball, isQuick) {
   const project = join(directory, 'projects');
   mkdirSync(project);
   cpSync(FILES, project, { recursive: true });
   writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-  await run(project, 'npm', 'install', tarball, ...TOOLS, ...JOB_PACKAGES);
+  const packages = [...TOOLS, ...JOB_PACKAGES, ...(isQuick ? [] : SLOW_TOOLS)];
+  await run(project, 'npm', 'install', tarball, ...packages);
 
   const prints = async (what, ...command) => {
     const said = (await run(project, ...command)).trim();
@@ -51,14 +54,20 @@ export async function checkProjects(run, directory, tarball) {
     await run(project, 'npx', 'esbuild', 'service.ts', ...settings, `--outfile=${bundle}`);
     await prints(`esbuild, format ${format}`, 'node', bundle);
   }
-  await checkSingleFiles(run, prints, project, directory);
   await checkThread(run, prints, project, join(directory, 'bundles'));
+  if (!isQuick) {
+    await checkSingleFiles(run, prints, project, directory);
+    await checkTestRunners(run, project);
+  }
+  await checkJobs(run, project);
+}
+
+async function checkTestRunners(run, project) {
   await run(project, 'npx', 'vitest', 'run', '--globals');
   console.log('projects: works with Vitest');
   const jest = ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.mjs'];
   await run(project, 'node', '--experimental-vm-modules', ...jest);
   console.log('projects: works with Jest');
-  await checkJobs(run, project);
 }
 
 /** Rollup and webpack split a program at each `import()`, unless the package prevents it. */

@@ -76,8 +76,8 @@ test('[KIT-8] mutants finds a bug, with exit code 0', async () => {
   assert.equal(code, 0);
 });
 
-/** `npm run test:long` runs it. */
-const skip = process.env['HOLDFAST_LONG'] === undefined;
+/** The full form of `npm run test:long` runs it. */
+const skip = process.env['HOLDFAST_LONG'] === undefined || process.env['TEST_QUICK'] === '1';
 
 test('[KIT-8] bugs that every run shows are found at once', { skip }, async () => {
   const options = ['--only', '5,20,29', '--time', '1s', '--no-shrink', '-w', 'json'];

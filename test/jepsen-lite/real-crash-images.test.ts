@@ -16,8 +16,9 @@ import { MAIN, runJepsenLite } from './support/run-jepsen-lite.ts';
 
 /** The first is the one whose journal is written by this project alone. */
 const STORES = ['file', 'sqlite', 'level'] as const;
-/** One store, or all with `npm run test:long`. */
-const stores = process.env['HOLDFAST_LONG'] === undefined ? STORES.slice(0, 1) : STORES;
+const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_QUICK'] !== '1';
+/** The conformance suite cuts the power of all stores, so one is enough for the short form. */
+const stores = isFull ? STORES : STORES.slice(0, 1);
 
 for (const store of stores) {
   test(`[REAL-4] ${store}: what was acknowledged is in every image of its disk`, async () => {

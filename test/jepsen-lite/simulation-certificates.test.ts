@@ -33,7 +33,7 @@ const SEEDS = ['id', 'address'].flatMap((rule) =>
 
 test('[JEPSEN-411] a node with an empty disk gets in with a certificate of its own', async () => {
   assert.equal(new Set(SEEDS).size, 4);
-  for (const seed of SEEDS) {
+  for (const seed of process.env['TEST_QUICK'] === '1' ? SEEDS.slice(1, 3) : SEEDS) {
     const { record } = await runSimulation({ seed, overrides, faults: FAULTS });
     assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);
     assert.equal(record.sometimes.certificateRenewed, 3);

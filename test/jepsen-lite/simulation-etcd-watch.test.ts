@@ -6,7 +6,7 @@ import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-const SEEDS = process.env['TEST_QUICK'] === '1' ? 3 : 10;
+const SEEDS = process.env['TEST_QUICK'] === '1' ? 2 : 10;
 
 for (let seed = 1; seed <= SEEDS; seed++) {
   test(`[JEPSEN-760] etcd's watches and leases outlast faults: seed ${seed}`, async () => {

@@ -24,17 +24,14 @@ test('[JEPSEN-470] the workload holds passes, and reaches all of its situations'
 
 /** `npm run test:long` runs it. */
 const skip = process.env['HOLDFAST_LONG'] === undefined;
+const BUGS = ['hold-nested', 'hold-unfenced', 'leader-unleased', 'write-order'];
+const planted = process.env['TEST_QUICK'] === '1' ? BUGS.slice(0, 1) : BUGS;
 
-test(
-  '[JEPSEN-470] it finds a nested release, a missing fence, two leaders and a reorder',
-  { skip },
-  async () => {
-    const only = ['--only', 'hold-nested,hold-unfenced,leader-unleased,write-order'];
-    const options = [...only, '--time', '8s', '--no-shrink', '-w', 'json'];
-    const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
-    const lines = stdout.trim().split('\n').slice(0, -1);
-    const found = lines.map((line) => JSON.parse(line).outcome.check);
-    assert.deepEqual(found, ['holds', 'holds', 'holds', 'holds'], stderr);
-    assert.equal(code, 0);
-  },
-);
+test(`[JEPSEN-470] it finds the planted bugs ${planted.join(', ')}`, { skip }, async () => {
+  const options = ['--only', planted.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
+  const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
+  const lines = stdout.trim().split('\n').slice(0, -1);
+  const found = lines.map((line) => JSON.parse(line).outcome.check);
+  assert.deepEqual(found, Array(planted.length).fill('holds'), stderr);
+  assert.equal(code, 0);
+});

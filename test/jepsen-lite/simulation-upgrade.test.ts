@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { simulate, type RunsResult } from '../../jepsen-lite/index.ts';
 import { defineStateMachine } from '../../src/index.ts';
 
+const SEEDS = process.env['TEST_QUICK'] === '1' ? '1..4' : '1..12';
+
 const state = (): { sum: number } => ({ sum: 0 });
 const first = defineStateMachine({ state, apply: (now, by: number) => (now.sum += by) });
 
@@ -17,7 +19,7 @@ function upgradedTo(from: number, sums: number[] = []): Promise<RunsResult> {
   return simulate({
     stateMachine: second.create,
     earlier: { stateMachine: first.create },
-    seeds: '1..12',
+    seeds: SEEDS,
     time: '3s',
     nodes: 3,
     clients: 2,

@@ -88,8 +88,7 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
     assert.notEqual(source, referenceSource());
     await (await suiteFor(source))(CASES['power cut'])();
   });
-  const step = process.env['TEST_QUICK'] === '1' ? 4 : 1;
-  for (const { name, source } of mutants().filter((_, at) => at % step === 0)) {
+  for (const { name, source } of mutants()) {
     test(name, async () => {
       const verdict = table.get(name) ?? 'a row in the table';
       assert.equal(await killerOf(source), /^survives: .{40}/.test(verdict) ? undefined : verdict);

@@ -70,11 +70,20 @@ async function run(
   return { code: script.exitCode, output, calls };
 }
 
-describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, () => {
+const skip = process.platform !== 'linux';
+
+test('CI_FULL=1 runs the full form of each suite', { skip }, async () => {
+  const [short, full] = await Promise.all([run([]), run([], { CI_FULL: '1' })]);
+  assert.match(short.output, /^passed .* npm run test:long -- --quick$/m);
+  assert.doesNotMatch(full.output, /--quick|test\/log-store/);
+  assert.deepEqual(full.calls.toSorted(), short.calls.toSorted());
+});
+
+describe('.ci/run', { concurrency: true, skip }, () => {
   test("the workflow's jobs run each suite of the whole script once", async () => {
     const whole = await run([]);
     assert.equal(whole.code, 0, whole.output);
-    assert.deepEqual(whole.calls.slice(0, 4), ['ci', 'lint:format', 'test', 'test:long']);
+    assert.deepEqual(whole.calls.slice(0, 3), ['ci', 'test', 'test:long']);
     const workflow = parse(readFileSync('.github/workflows/ci.yml', 'utf8')) as {
       jobs: { ci: { strategy: { matrix: { part: string[] } } } };
     };

@@ -128,7 +128,7 @@ function replicaRuns(release: Release): readonly Run[] {
 function stuckRuns(release: Release): readonly Run[] {
   if (release.version !== STUCK_RELEASE) return [];
   const builds = buildsOf(release);
-  return CAUSES.map((cause) => ({
+  return CAUSES.filter(({ fillsState }) => !(isQuick && fillsState)).map((cause) => ({
     title: cause.name,
     act: (directory, report) => startStuck(cause, { ...builds, directory }, report),
   }));
@@ -140,7 +140,7 @@ const named = PARTS.filter((name) => values[name]);
 /** A part runs if it is named, or if none is and no other option excludes it. */
 function part(
   name: (typeof PARTS)[number],
-  excludedBy: string | undefined,
+  excludedBy: string | boolean | undefined,
   runs: () => readonly Run[],
 ): readonly Run[] {
   return (named.length > 0 ? named.includes(name) : excludedBy === undefined) ? runs() : [];
@@ -162,7 +162,7 @@ const waiting = [
   ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
   ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
   ...part('access', values.store ?? values.to, () => since('0.0.0').map(accessRun)),
-  ...part('machines', values.from ?? values.store ?? values.to, () => [
+  ...part('machines', values.from ?? values.store ?? values.to ?? values.quick, () => [
     { title: 'a state machine', act: upgradeMachines },
   ]),
 ];
