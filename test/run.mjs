@@ -196,11 +196,12 @@ const SIMULATED = new RegExp(
     '(checkers|expl|long-histories|mutants|replay-file|seed-runs|simulation|user-))',
 );
 const SIMULATED_NICENESS = 5;
+const SIMULATED_PROCESSES = 2;
 /**
  * Two for each of two cores, since tests wait for disks, timers and elections half of the time.
- * A long run has half of them for `SIMULATED`. Chosen files include slow ones that start clusters.
+ * A long run and chosen files have fewer, since their files start clusters.
  */
-const PROCESSES = isExtreme ? 1 : isLong ? 2 : wanted.length > 0 ? 3 : 4;
+const PROCESSES = isExtreme ? 1 : isLong || wanted.length > 0 ? 3 : 4;
 /** What takes longest begins first, or one process would work alone at the end. */
 const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli', 'embed'];
 /** Each file of these areas gets its own process: it takes long, or counts open handles. */
@@ -281,10 +282,14 @@ const groupsOf = (files, niceness) =>
   planned(files).map((group) => writeEntry(directory, group, groupCount++, niceness));
 const isSimulated = (path) => isLong && SIMULATED.test(path);
 const pools = [
-  groupsOf(paths.filter((path) => !isSimulated(path))),
-  groupsOf(paths.filter(isSimulated), SIMULATED_NICENESS),
-].filter((groups) => groups.length > 0);
-const timeLimit = new TimeLimit(pools.flat(), limitMsFor(paths));
+  { concurrency: PROCESSES, groups: groupsOf(paths.filter((path) => !isSimulated(path))) },
+  {
+    concurrency: SIMULATED_PROCESSES,
+    groups: groupsOf(paths.filter(isSimulated), SIMULATED_NICENESS),
+  },
+].filter(({ groups }) => groups.length > 0);
+const allGroups = pools.flatMap(({ groups }) => groups);
+const timeLimit = new TimeLimit(allGroups, limitMsFor(paths));
 // The reports come last, so that the tail of a log has them.
 process.once('beforeExit', () => {
   for (const report of timeLimit.reports) console.log(`\n${report}`);
@@ -304,9 +309,9 @@ process.execArgv.push('--single-threaded-gc');
 // Source maps make the start of a process a third slower, so only a run of chosen files has them,
 // and not in CI.
 if (wanted.length > 0 && !isQuick) process.execArgv.push('--enable-source-maps');
-const runs = pools.map((groups) => {
+const runs = pools.map(({ concurrency, groups }) => {
   const files = groups.map(({ entry }) => entry);
-  const events = run({ files, concurrency: PROCESSES, signal: abort.signal });
+  const events = run({ files, concurrency, signal: abort.signal });
   return events.on('test:fail', () => (process.exitCode = 1));
 });
 /** The pools run at the same time. One report has them in turn, and ends with all failures. */
