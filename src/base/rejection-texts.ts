@@ -157,6 +157,10 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   ],
   [/^(a request of jobs has an invalid) date$/, '$1 option `at`'],
   [
+    /^a request of jobs has an invalid delay$/,
+    "a job's delay is longer than 8,000 years: correct `delay` or `retryDelay`",
+  ],
+  [
     /^a request of jobs (has an invalid [\w `]+)$/,
     `this call to the job queues $1; correct that argument, or ${CHECK_RELEASES}`,
   ],

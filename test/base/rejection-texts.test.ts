@@ -70,6 +70,7 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ['"m" threw: expected at most 100 ids of dead letters', 'letters: send fewer in each call'],
   ['a request of jobs has an invalid type', 'please report it (detail: a request of jobs'],
   ['a request of jobs has an invalid date', 'job queues has an invalid option `at`; correct'],
+  ['a request of jobs has an invalid delay', '8,000 years: correct `delay` or `retryDelay`'],
   ['"m" threw: query through `use(node)`', 'rejected a malformed internal request'],
   ['"m" threw: no 3', 'state machine "m" threw: no 3'],
   ['"m" threw: key "k": name its prefix in `writes` of the state machine', '"k" is not writable'],

@@ -25,8 +25,7 @@ import {
   type SmallObject,
 } from './support/small-objects.ts';
 
-const { HOLDFAST_HISTORIES, TEST_QUICK } = process.env;
-const HISTORIES = Number(HOLDFAST_HISTORIES ?? (TEST_QUICK === '1' ? 500 : 2_000));
+const HISTORIES = Number(process.env.HOLDFAST_HISTORIES ?? 2_000);
 
 interface Met {
   ok: number;

@@ -58,7 +58,8 @@ export function failure(
 
 /** The error of a call that may or may not have taken effect. */
 export function unknownOutcome(code: ErrorCode, why: string): CallResult {
-  return failure(code, `${why}; check whether the call took effect`, { outcome: 'unknown' });
+  const advice = 'the call may have taken effect, or still may: retry it only if it is idempotent';
+  return failure(code, `${why}; ${advice}`, { outcome: 'unknown' });
 }
 
 /** The error of a call that finds a queue of the node full. */
