@@ -43,7 +43,7 @@ const bundle = (input, output, isLeftOut = () => false) => ({
   onwarn: (warning) => {
     if (!HARMLESS.has(warning.code)) throw new Error(warning.message);
   },
-  external: (id) => isLeftOut(id) || (!id.startsWith('.') && !isAbsolute(id) && id !== JOINED),
+  external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== JOINED,
   treeshake: { moduleSideEffects: (id, isExternal) => isExternal || isOwn(id) },
   plugins: [
     {
@@ -51,7 +51,8 @@ const bundle = (input, output, isLeftOut = () => false) => ({
       resolveId: (id, importer) => {
         if (id === JOINED) return fileURLToPath(import.meta.resolve(JOINED));
         const file = join(dirname(importer ?? ''), id);
-        return file.startsWith(UNBUNDLED) ? { id: pathFrom(output, file), external: true } : null;
+        const staysModule = isLeftOut(id) || file.startsWith(UNBUNDLED);
+        return staysModule ? { id: pathFrom(output, file), external: true } : null;
       },
       load: (id) =>
         id === built('src/system/unbundle.js') ? 'export function unbundleImports() {}' : null,

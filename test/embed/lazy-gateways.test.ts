@@ -33,7 +33,7 @@ test('[API-957] a gateway is loaded when the first node that has it switched on 
   const run = (more: string): string =>
     `await (await Holdfast.start({ ${options}, ${more} })).stop()`;
   const loaded = gatewaysLoadedBy([
-    `const { Holdfast, MemoryLogStore } = await import('holdfast')`,
+    `const { Holdfast, MemoryLogStore } = await import('./dist/src/index.js')`,
     `await import('./dist/src/cli/commands/serve.js')`,
     `await import('./dist/src/cli/config/start-options.js')`,
     `Holdfast.check({ ${options}, http: true, etcd: true })`,

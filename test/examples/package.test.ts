@@ -16,6 +16,7 @@ interface Manifest {
 
 const manifest: Manifest = JSON.parse(readFileSync('package.json', 'utf8'));
 const IMPORT = /^(?:import|export)\b[^;'"]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)/gm;
+const ADAPTER = /^dist\/(adapters\/|bundle\/(sqlite|level)\.js$)/;
 let packed = new Set<string>();
 
 /** The package of `name/entry` or `@scope/name/entry`. */
@@ -87,7 +88,7 @@ test('only files that users need are packed, and only drivers they use must be i
     const users = [...packed].filter(
       (path) => path.endsWith('.js') && readFileSync(path, 'utf8').includes(`from '${driver}'`),
     );
-    assert.ok(users.length > 0 && users.every((path) => path.startsWith('dist/adapters/')));
+    assert.ok(users.length > 0 && users.every((path) => ADAPTER.test(path)), users.join());
   }
 });
 
