@@ -4,10 +4,11 @@
  * - Without arguments: all files except those in `LONG`.
  * - `raft registry`: the files whose path contains one of these words, even if they are in `LONG`.
  * - `--long`: the files in `LONG` and those that read HOLDFAST_LONG, except those in `EXTREMES`.
+ *   `--simulated` runs only those of them in `SIMULATED`, and `--real` only the others.
  * - `--extremes`: the files in `EXTREMES`.
  *
- * Both flags set HOLDFAST_LONG, which gives tests their full length. Property tests draw the same
- * values in each run; `PROPERTY_SEED=17` draws others.
+ * `--long` and `--extremes` set HOLDFAST_LONG, which gives tests their full length. Property tests
+ * draw the same values in each run; `PROPERTY_SEED=17` draws others.
  *
  * `--quick` selects the short form for CI. It sets TEST_QUICK, which shortens the longest sweeps.
  * With either flag it leaves out the files that `npm test` runs too, and those in `FULL_ONLY`. With
@@ -26,9 +27,10 @@ import { spec } from 'node:test/reporters';
 import { writeEntry } from './runner/entries.mjs';
 import { TimeLimit } from './runner/time-limit.mjs';
 
-const FLAGS = ['--long', '--extremes', '--quick'];
+const FLAGS = ['--long', '--extremes', '--quick', '--simulated', '--real'];
 const wanted = process.argv.slice(2).filter((one) => !FLAGS.includes(one));
-const [isLong, isExtreme, isQuick] = FLAGS.map((flag) => process.argv.includes(flag));
+const given = FLAGS.map((flag) => process.argv.includes(flag));
+const [isLong, isExtreme, isQuick, isOnlySimulated, isOnlyReal] = given;
 if (isLong || (isExtreme && !isQuick)) process.env.HOLDFAST_LONG = '1';
 if (isQuick) process.env.TEST_QUICK = '1';
 // No test leaves the machine, and reading these certificates makes `node -e 0` four times slower.
@@ -254,6 +256,7 @@ function planned(paths) {
 
 function isWanted(path) {
   if (wanted.length > 0 && !wanted.some((part) => path.includes(part))) return false;
+  if (SIMULATED.test(path) ? isOnlyReal : isOnlySimulated) return false;
   if (isExtreme) return EXTREMES.includes(path) && (!isQuick || LONG.includes(path));
   if (isLong && (EXTREMES.includes(path) || (isQuick && FULL_ONLY.includes(path)))) return false;
   if (!LONG.includes(path)) {

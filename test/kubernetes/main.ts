@@ -3,6 +3,7 @@
  * certificates, and the move from a real etcd. Exits with 1 at the first step that fails.
  *
  * - `--steps a,b`: only these
+ * - `--quick`: the short form for CI, without the step `secrets`
  * - `--programs FOLDER`: the programs of Kubernetes and etcd 3.4, instead of those from conda-forge
  */
 import assert from 'node:assert/strict';
@@ -62,9 +63,11 @@ async function runSteps(lab: Lab, names: readonly string[]): Promise<void> {
 }
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { steps: text, programs: text } });
+const { values } = parseArgs({
+  options: { steps: text, programs: text, quick: { type: 'boolean' } },
+});
 const all = Object.keys(STEPS);
-const names = values.steps?.split(',') ?? all;
+const names = values.steps?.split(',') ?? all.filter((name) => !values.quick || name !== 'secrets');
 if (!names.every((name) => all.includes(name))) {
   throw new Error(`--steps: choose from ${all.join(', ')}`);
 }

@@ -74,7 +74,7 @@ const skip = process.platform !== 'linux';
 
 test('CI_FULL=1 runs the full form of each suite', { skip }, async () => {
   const [short, full] = await Promise.all([run([]), run([], { CI_FULL: '1' })]);
-  assert.match(short.output, /^passed .* npm run test:long -- --quick$/m);
+  assert.match(short.output, /^passed .* npm run test:long -- --real --quick$/m);
   assert.doesNotMatch(full.output, /--quick|test\/log-store/);
   assert.deepEqual(full.calls.toSorted(), short.calls.toSorted());
 });
@@ -133,15 +133,15 @@ describe('.ci/run', { concurrency: true, skip }, () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    test(`${signal} ends both lanes`, async () => {
-      const hangs = { HANGS: 'test:compat test:deploy' };
+    test(`${signal} ends all lanes`, async () => {
+      const hangs = { HANGS: 'test:compat test:deploy test:simulated' };
       const { code, output, calls } = await run([], hangs, async (script, children) => {
-        while (children().length < 2 && script.exitCode === null) await sleep(20);
+        while (children().length < 3 && script.exitCode === null) await sleep(20);
         script.kill(signal);
       });
       assert.equal(code, 1);
       assert.match(output, /the run was interrupted/);
-      assert.deepEqual(calls.slice(-2).toSorted(), ['test:compat', 'test:deploy']);
+      assert.deepEqual(calls.slice(-3).toSorted(), hangs.HANGS.split(' '));
     });
   }
 });
