@@ -75,10 +75,10 @@ function since(first: string): readonly Release[] {
   return releases.filter(({ version }) => gte(version, first)).slice(isQuick ? -1 : 0);
 }
 
-/** With `--quick`, only the first release runs, on one store. The last is in all other runs. */
+/** With `--quick`, only the first and the last release run, each on one store. */
 function casesOf(release: Release): typeof CASES {
   if (!isQuick) return CASES;
-  return release === releases[0] ? CASES.slice(0, 1) : [];
+  return CASES.filter((_, at) => release === [releases[0], releases.at(-1)][at]);
 }
 
 function rollingRuns(release: Release): readonly Run[] {
