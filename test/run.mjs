@@ -167,8 +167,8 @@ const LONG = [
   'test/runner/ci-script.test.ts',
 ];
 /**
- * The slowest tests of the test tools themselves: the fault kit and the conformance suite. Quicker
- * files cover each of these tools, so `--quick` leaves them out.
+ * The slowest tests of the test tools themselves: the fault kit and the conformance suite.
+ * `--quick` leaves them out.
  */
 const FULL_ONLY = [
   'test/examples/journal-conformance.test.ts',

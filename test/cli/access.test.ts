@@ -5,8 +5,9 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { oneNode } from './one-node.ts';
-import { MAIN, runCli, startCli } from './run-cli.ts';
+import { runCli, startCli } from './run-cli.ts';
 
 const cluster = oneNode();
 const { ok, rejected } = cluster;
@@ -207,7 +208,7 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 
 async function typed(lines: string, ...args: readonly string[]): Promise<string> {
   const login = args.some((arg) => arg.startsWith('--user')) ? [] : OPS;
-  const program = [process.execPath, MAIN, '--endpoints', cluster.endpoint, ...login, ...args];
+  const program = [process.execPath, CLI, '--endpoints', cluster.endpoint, ...login, ...args];
   // The least capable terminal, for which readline has no line editing.
   const options = { timeout: 60_000, env: { ...process.env, TERM: 'dumb' } };
   const child = spawn('python3', ['-c', ON_TERMINAL, lines, ...program], options);

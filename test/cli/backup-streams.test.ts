@@ -5,8 +5,8 @@ import { lstatSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { oneNode } from './one-node.ts';
-import { MAIN } from './run-cli.ts';
 
 const node = oneNode();
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-streams-'));
@@ -15,7 +15,7 @@ after(() => rmSync(directory, { recursive: true }));
 /** Runs a line of the shell in which `h` is `holdfast`, and returns what it printed. */
 function shell(line: string): string {
   const env = { ...process.env, HOLDFAST_ENDPOINTS: node.endpoint };
-  const functions = `h() { '${process.execPath}' '${MAIN}' "$@"; }`;
+  const functions = `h() { '${process.execPath}' '${CLI}' "$@"; }`;
   return execFileSync('sh', ['-c', `${functions}; ${line}`], {
     cwd: directory,
     env,
@@ -41,7 +41,7 @@ test('[CLI-131] a backup goes through a pipe, and nothing else does', async () =
 
 test('[CLI-131] a backup whose reader has gone is a failure', async () => {
   for (const key of ['large/1', 'large/2']) await node.ok('put', key, 'x'.repeat(1_000_000));
-  const args = [MAIN, 'snapshot', 'save', '-', '--endpoints', node.endpoint];
+  const args = [CLI, 'snapshot', 'save', '-', '--endpoints', node.endpoint];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   child.stdout.once('data', () => child.stdout.destroy());
   let said = '';

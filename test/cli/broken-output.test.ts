@@ -5,10 +5,9 @@ import { once } from 'node:events';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { CLI, freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { MAIN } from './run-cli.ts';
 
 const NO_FULL_DEVICE = existsSync('/dev/full') ? false : 'there is no /dev/full';
 
@@ -22,7 +21,7 @@ interface Server {
 async function serve(stdout: number | 'pipe', launcher = 'sh'): Promise<Server> {
   const [port] = await freePorts(1);
   const endpoint = `127.0.0.1:${port}`;
-  const args = [MAIN, 'serve', '--id', 'a', '--listen', endpoint, '--store', 'memory', '--verbose'];
+  const args = [CLI, 'serve', '--id', 'a', '--listen', endpoint, '--store', 'memory', '--verbose'];
   // Shells set `_` to the command that they start.
   const env = { ...process.env, _: launcher };
   const child = spawn(process.execPath, args, { stdio: ['ignore', stdout, 'ignore'], env });
@@ -87,7 +86,7 @@ test(
   async () => {
     for (const format of ['simple', 'json']) {
       const full = openSync('/dev/full', 'w');
-      const child = spawn(process.execPath, [MAIN, 'level', '--help', '-w', format], {
+      const child = spawn(process.execPath, [CLI, 'level', '--help', '-w', format], {
         stdio: ['ignore', full, 'pipe'],
       });
       closeSync(full);
@@ -115,7 +114,7 @@ test('[CLI-502] after nohup the end of the terminal ends no command', async () =
   const [port] = await freePorts(1);
   const wait = ['get', 'k', '--timeout', '60s', '--endpoints', `127.0.0.1:${port}`];
   const env = { ...process.env, _: '/usr/bin/nohup' };
-  const child = spawn(process.execPath, [MAIN, ...wait], { stdio: 'ignore', env });
+  const child = spawn(process.execPath, [CLI, ...wait], { stdio: 'ignore', env });
   const ended = once(child, 'exit');
   // Send SIGHUP only once the program runs.
   await sleep(3_000);
@@ -143,7 +142,7 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 test('[CLI-180] a node goes on while its terminal is frozen, as after Ctrl-S', async () => {
   const [port] = await freePorts(1);
   const endpoint = `127.0.0.1:${port}`;
-  const node = [MAIN, 'serve', '--id', 'a', '--listen', endpoint, '--store', 'memory', '--verbose'];
+  const node = [CLI, 'serve', '--id', 'a', '--listen', endpoint, '--store', 'memory', '--verbose'];
   const args = ['-c', ON_FROZEN_TERMINAL, process.execPath, ...node];
   const child = spawn('python3', args, { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(child.stdout, 'data');

@@ -4,13 +4,13 @@ import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { separateCommand } from '../../src/cli/command-words.ts';
 import { statOf } from '../../src/cli/locked-processes.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { until } from '../embed/support/cluster.ts';
 import { oneNode } from './one-node.ts';
 import type { RunningCli } from './run-cli.ts';
-import { MAIN } from './run-cli.ts';
 
 const node = oneNode();
 const SCRIPT = spawnSync('script', ['--version'], { encoding: 'utf8' });
@@ -108,7 +108,7 @@ test('[CLI-184] a command that was stopped for longer than its lock does no more
 
 test('[CLI-185] a command under a lock asks at the terminal', { skip: NO_TERMINAL }, async () => {
   const work = `sh -c 'printf "Password: "; read word < /dev/tty; echo "it is <$word>"'`;
-  const line = `'${process.execPath}' '${MAIN}' lock --endpoints ${node.endpoint} asks -- ${work}`;
+  const line = `'${process.execPath}' '${CLI}' lock --endpoints ${node.endpoint} asks -- ${work}`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -129,7 +129,7 @@ test(
     // The job has no marker, and sends SIGTERM to `holdfast` once it ignores that signal itself.
     const steps = 'trap \\"\\" TERM HUP; echo job \\$\\$.; kill $PPID; exec sleep 60';
     const job = `env -i /bin/sh -c "${steps}"`;
-    const lock = `'${process.execPath}' '${MAIN}' lock --endpoints ${node.endpoint} orphan`;
+    const lock = `'${process.execPath}' '${CLI}' lock --endpoints ${node.endpoint} orphan`;
     const line = `${lock} -- sh -c '${job}; true'`;
     const { stdout } = await promisify(execFile)('script', ['-qc', line, '/dev/null']);
     const [, pid] = /job (\d+)\./.exec(stdout) ?? assert.fail(stdout);

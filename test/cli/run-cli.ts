@@ -1,11 +1,8 @@
 /** Runs the command line as a process or within this one, and returns its output. */
 import { spawn } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { runHere } from './run-here.ts';
-
-/** The file of the command `holdfast`. */
-export const MAIN: string = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 
 export interface CliResult {
   readonly code: number | null;
@@ -27,7 +24,7 @@ export interface RunningCli {
 export function startCli(
   args: readonly string[],
   stdin: Uint8Array | string = '',
-  program: string = MAIN,
+  program: string = CLI,
 ): RunningCli {
   const child = spawn(process.execPath, [program, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
   let stdout = '';

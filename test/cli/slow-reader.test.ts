@@ -4,9 +4,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { oneNode } from './one-node.ts';
-import { MAIN } from './run-cli.ts';
 
 const ITEMS = 5;
 const node = oneNode();
@@ -76,7 +76,7 @@ test('[CLI-181] a list ends quietly when its reader has gone', async () => {
   // Far more than a pipe holds.
   for (let i = 0; i < 8; i++) await client.registry.put(`big/${i}`, 'x'.repeat(1_000_000));
   for (const format of ['simple', 'json']) {
-    const args = [MAIN, 'list', 'big/', '-w', format, '--endpoints', node.endpoint];
+    const args = [CLI, 'list', 'big/', '-w', format, '--endpoints', node.endpoint];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     let stderr = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
