@@ -73,8 +73,9 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
   removeMember(id: string, options?: CallOptions): Promise<void>;
   /**
    * Immediately raises the cluster's level (its version) to the highest that all members support,
-   * regardless of `holdLevel`. From then on no older release can participate. Rejects with
-   * `membership-refused` if a member supports no higher level.
+   * regardless of `holdLevel`. From then on no older release can participate. It also activates the
+   * versions of state machines that all members have, but does not wait for a migration. Rejects
+   * with `membership-refused` if a member supports no higher level, or cannot be reached.
    */
   raiseLevel(options?: CallOptions): Promise<void>;
   /** Transfers leadership to the given node; by default to the most suitable follower. */

@@ -61,8 +61,10 @@ export interface EmbeddedNode extends AsyncDisposable {
   removeMember(id: string, options?: WaitOptions): Promise<void>;
   /**
    * Raises the cluster's level (its version) to the highest one that all members support, at once
-   * and regardless of `holdLevel`. Older releases can no longer take part afterwards. Rejects with
-   * `membership-refused` while a member supports no higher level; see `status().level`.
+   * and regardless of `holdLevel`. Older releases can no longer take part afterwards. It also
+   * activates the versions of state machines that all members have, but does not wait for a
+   * migration. Rejects with `membership-refused` while a member supports no higher level, or cannot
+   * be reached; see `status().level`.
    */
   raiseLevel(options?: WaitOptions): Promise<void>;
   /** Transfers leadership to the node `to`, or by default to the best follower. */

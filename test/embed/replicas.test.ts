@@ -373,6 +373,17 @@ cases.set('[REPLICA-13] a voter whose disk is full is replaced', async () => {
   assert.equal((await voter.registry.get('k'))?.text(), 'v');
 });
 
+cases.set('[SM-114] `raiseLevel` right after an election waits for the spares', async () => {
+  await using service = new Service({ machines: { counter: counter() }, holdLevel: true });
+  const old = await service.startMany(3);
+  const nodes = await service.startMany(3, () => ({ machines: { counter: counter(2) } }));
+  await service.stop(old);
+  await until('a new leader', () => service.leader !== undefined);
+  await service.leader!.transfer();
+  await nodes[0]!.raiseLevel({ timeout: '30s' });
+  await until('version 2', () => nodes.every((one) => one.status().machines![0]!.version === 2));
+});
+
 void describe('replicas', { concurrency: 4 }, () => {
   for (const [name, run] of cases) void test(name, run);
 });

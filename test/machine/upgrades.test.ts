@@ -152,6 +152,56 @@ test('[SM-114] a learner without the machine holds it up, and so does `holdLevel
   await upgrade.active('orders', 1);
 });
 
+/** A cluster whose nodes all have version 2 of a machine, and wait for an operator. */
+async function heldUpgrade(): Promise<Upgrade> {
+  const upgrade = new Upgrade();
+  await upgrade.bootstrap({ orders: 1 });
+  for (const name of IDS) await upgrade.restart(name, { orders: 2 }, { holdLevel: true });
+  await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs);
+  return upgrade;
+}
+
+/** Raises the level on the leader, and returns `done` or the error. */
+async function raise({ cluster }: Upgrade, meanwhile?: (leader: string) => void): Promise<string> {
+  const { node } = await cluster.leader();
+  let outcome: string | undefined;
+  void node.changeMembership({ type: 'raiseLevel' }).then(
+    () => (outcome = 'done'),
+    (error) => (outcome = `${error.code}, ${error.outcome}: ${error.message}`),
+  );
+  meanwhile?.(node.status().id);
+  await cluster.world.until('a result', () => outcome !== undefined);
+  return outcome!;
+}
+
+test('[SM-114] `raiseLevel` returns once the new version is active', async () => {
+  const upgrade = await heldUpgrade();
+  assert.equal(await raise(upgrade), 'done');
+  assert.equal(upgrade.cluster.currentLeader()!.node.status().machines![0]!.version, 2);
+});
+
+test('[SM-114] `raiseLevel` names a member that may lack the new version', async () => {
+  const upgrade = await heldUpgrade();
+  const { id: away } = upgrade.cluster.follower().node.status();
+  await upgrade.cluster.stop(away);
+  await upgrade.cluster.world.run(100);
+  assert.match(await raise(upgrade), RegExp(`^membership-refused.* ${away} is not connected`));
+  upgrade.start(away, { orders: 2 }, { holdLevel: true });
+  await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs);
+  assert.equal(await upgrade.versionOf('orders'), 1);
+});
+
+test('[SM-114] `raiseLevel` fails if its leader is deposed before the activation', async () => {
+  const upgrade = await heldUpgrade();
+  const outcome = await raise(upgrade, (leader) => upgrade.cluster.isolate(leader));
+  assert.match(outcome, /^no-quorum, unknown/);
+  upgrade.cluster.heal();
+  await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs);
+  assert.equal(await upgrade.versionOf('orders'), 1);
+  assert.equal(await raise(upgrade), 'done');
+  assert.equal(await upgrade.versionOf('orders'), 2);
+});
+
 test('[SM-111] a node without an active machine stops, and returns with the program', async () => {
   const upgrade = new Upgrade();
   const { cluster } = upgrade;

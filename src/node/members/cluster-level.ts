@@ -72,8 +72,17 @@ export class ClusterLevel {
     return this.#spares !== undefined;
   }
 
+  get term(): number {
+    return this.#raft.term;
+  }
+
   get leads(): boolean {
     return this.#raft.role === 'leader';
+  }
+
+  /** Whether this leader still collects the offers of spares, after its election or a stall. */
+  get awaitsSpares(): boolean {
+    return this.#spares?.().some(({ identity }) => identity === undefined) === true;
   }
 
   status(): LevelStatus {
@@ -257,7 +266,7 @@ export class ClusterLevel {
   }
 }
 
-function throwIfBlocked(blocker: string | undefined): void {
+export function throwIfBlocked(blocker: string | undefined): void {
   if (blocker === undefined) return;
   throw new HoldfastError(
     'membership-refused',

@@ -3,7 +3,7 @@ import { levelFor, supports } from '../../base/index.ts';
 import type { DroppedMachine, NamedMachineStatus } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { InnerMachines, StateMachine } from '../runtime/state-machine.ts';
-import { holder, type ClusterLevel, type Known } from './cluster-level.ts';
+import { holder, throwIfBlocked, type ClusterLevel, type Known } from './cluster-level.ts';
 
 type Versions = ReadonlyMap<string, number>;
 
@@ -31,10 +31,10 @@ export class MachineVersions {
    */
   #common: { readonly text: string; readonly sinceMs: number } | undefined;
   /**
-   * The versions that may be activated without `levelDelayMs`, as text: an operator approved them,
-   * or the cluster is new.
+   * The versions that may be activated in that term without `levelDelayMs`: an operator approved
+   * them, or the cluster is new.
    */
-  #approved = '';
+  #approved: { readonly versions: Versions; readonly term: number } = { versions: NONE, term: 0 };
   /** The active versions and the dropped machines that this process has logged. */
   #logged: Versions = NONE;
   #loggedDropped: ReadonlySet<string> = new Set();
@@ -69,7 +69,6 @@ export class MachineVersions {
     this.#log(this.#machine.machines.inForce);
     if (!this.#level.leads) {
       this.#common = undefined;
-      this.#approved = '';
       this.#loggedLacks = '';
     } else {
       if (this.#level.isUnused()) this.approve();
@@ -124,7 +123,24 @@ export class MachineVersions {
    * `levelDelayMs`.
    */
   approve(): void {
-    this.#approved = textOf(this.#allHave());
+    this.#approved = { versions: this.#allHave(), term: this.#level.term };
+  }
+
+  /** Throws `membership-refused` if a version is not active, and a member may lack it unnoticed. */
+  checkReachable(): void {
+    if (this.status().every(({ version, newest }) => version === newest)) return;
+    throwIfBlocked(this.#level.unreachable(this.#level.members()));
+  }
+
+  /** Whether an approved version can be activated, but is not active, and no migration runs. */
+  get isActivating(): boolean {
+    const { inForce = NONE, dropped = NO_NAMES, migrations } = this.#machine.machines ?? {};
+    const isOpen = ([name, version]: readonly [string, number]): boolean =>
+      version > (inForce.get(name) ?? 0) &&
+      !dropped.has(name) &&
+      migrations?.has(name) !== true &&
+      !this.#isEarly(name, version);
+    return this.work === undefined && [...this.#approved.versions].some(isOpen);
   }
 
   /**
@@ -139,7 +155,8 @@ export class MachineVersions {
     const members = this.#level.members();
     const delayMs = members.length === 1 ? 0 : this.#runtime.settings.levelDelayMs;
     const mayRise = nowMs - this.#common.sinceMs >= delayMs && holder(members) === undefined;
-    return mayRise || text === this.#approved ? versions : NONE;
+    const { versions: approved, term } = this.#approved;
+    return mayRise || (term === this.#level.term && text === textOf(approved)) ? versions : NONE;
   }
 
   /** The machines that all members have, in the highest versions that all support. */
@@ -188,17 +205,20 @@ export class MachineVersions {
 
   #blocker(members: readonly Known[], name: string, version: number, newest: number): string {
     const needed = levelFor('migrationSteps');
-    const isEarly =
-      !supports(this.#level.status().level, 'migrationSteps') &&
-      this.#machine.machines?.needsMigration?.(name, newest);
     return (
       lackAmong(members, name, version) ??
       this.#level.unreachable(members) ??
       holder(members) ??
-      (isEarly === true
+      (this.#isEarly(name, newest)
         ? `its migration needs cluster level ${needed}: see \`holdfast level\``
         : this.#level.settling())
     );
+  }
+
+  /** Whether a version needs a migration, and the cluster's level is too low for that. */
+  #isEarly(name: string, version: number): boolean {
+    if (this.#machine.machines?.needsMigration?.(name, version) !== true) return false;
+    return !supports(this.#level.status().level, 'migrationSteps');
   }
 }
 

@@ -30,15 +30,19 @@ function managedError(): HoldfastError {
   return new HoldfastError('membership-refused', `${rule}: start or stop replicas instead`);
 }
 
+type Rejection = Extract<ReturnType<Raft['changeMembership']>, { type: 'refused' }>['reason'];
+
 interface PendingChange {
   readonly waiter: Waiter;
   readonly index: LogIndex;
   readonly term: Term;
+  /** Whether it raises the level, and so also activates versions of the hosted state machines. */
+  readonly raisesLevel: boolean;
   /**
-   * Whether the change's entry is committed. With joint consensus, the final entry still follows.
+   * `entered`: the change's entry is committed. With joint consensus, the final entry still
+   * follows. `final`: the membership is as requested.
    */
-  entered: boolean;
-  isSettled: boolean;
+  stage: 'appended' | 'entered' | 'final' | 'settled';
 }
 
 export class MemberChanges implements LeaderService {
@@ -76,21 +80,23 @@ export class MemberChanges implements LeaderService {
       const change = decodeChange(waiter.command);
       if (change.type === 'mark') return this.#mark(waiter, change.mark);
       if (this.#level.hasAutopilot && MANUAL_CHANGES.has(change.type)) throw managedError();
-      if (change.type === 'raiseLevel') this.#machines.approve();
-      const target =
-        change.type === 'raiseLevel'
-          ? this.#level.target()
-          : targetOf(this.#raft.membership, change);
+      const raisesLevel = change.type === 'raiseLevel';
+      if (raisesLevel && this.#level.awaitsSpares) return false;
+      const target = raisesLevel ? this.#level.target() : targetOf(this.#raft.membership, change);
+      if (raisesLevel) this.#machines.checkReachable();
       if (change.type === 'standDown') this.#checkMayDropData(change.id);
       if (change.type === 'giveUpStore') this.#checkNoneCatchingUp(change.id);
       this.#checkQuorum(target);
       const result = this.#raft.changeMembership(target, this.#stamp());
-      if (result.type === 'appended') {
-        const { index, term } = result;
-        this.#pending.push({ waiter, index, term, entered: false, isSettled: false });
-        return true;
-      }
-      return this.#rejected(waiter, result.reason);
+      const isAppended = result.type === 'appended';
+      if (!isAppended && result.reason !== 'unchanged')
+        return this.#rejected(waiter, result.reason);
+      if (raisesLevel) this.#machines.approve();
+      const { term, lastIndex: index } = this.#raft;
+      const stage = isAppended ? 'appended' : 'final';
+      this.#pending.push({ waiter, index, term, raisesLevel, stage });
+      this.#settleFinal();
+      return true;
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       settleWaiter(waiter, { type: 'error', error });
@@ -166,10 +172,7 @@ export class MemberChanges implements LeaderService {
     throw new HoldfastError('membership-refused', `${id} ${CANNOT_REINSTALL}: ${why}`);
   }
 
-  #rejected(
-    waiter: Waiter,
-    reason: Extract<ReturnType<Raft['changeMembership']>, { type: 'refused' }>['reason'],
-  ): boolean {
+  #rejected(waiter: Waiter, reason: Exclude<Rejection, 'unchanged'>): boolean {
     const reject = (why: string): boolean => {
       settleWaiter(waiter, failure('membership-refused', why));
       return true;
@@ -179,9 +182,6 @@ export class MemberChanges implements LeaderService {
       case 'changeInProgress':
       case 'transferring':
         return false;
-      case 'unchanged':
-        settleWaiter(waiter, { type: 'ok', payload: DONE });
-        return true;
       case 'noVoters':
         return reject('a cluster needs a voter: this change would leave none');
       case 'notCaughtUp':
@@ -202,18 +202,33 @@ export class MemberChanges implements LeaderService {
   applied(entry: Entry): void {
     if (this.#pending.length === 0) return;
     for (const change of this.#pending) {
-      if (change.isSettled) continue;
-      if (change.index === entry.index) this.#entered(change, entry);
-      if (change.entered && entry.type === 'membership' && this.#isFinal(entry.index)) {
-        this.#settle(change, { type: 'ok', payload: DONE });
+      if (change.stage === 'appended' && change.index === entry.index) this.#entered(change, entry);
+      if (change.stage === 'entered' && entry.type === 'membership' && this.#isFinal(entry.index)) {
+        change.stage = 'final';
       }
     }
-    this.#pending = this.#pending.filter(({ isSettled: settled }) => !settled);
+    this.#settleFinal();
+  }
+
+  /**
+   * Settles the changes whose membership is final. The approval of machine versions ends with this
+   * leader's term, so a raise of the level also waits for their activation.
+   */
+  #settleFinal(): void {
+    for (const change of this.#pending) {
+      if (change.stage !== 'final') continue;
+      if (!change.raisesLevel || !this.#machines.isActivating) {
+        this.#settle(change, { type: 'ok', payload: DONE });
+      } else if (this.#raft.role !== 'leader' || this.#raft.term !== change.term) {
+        this.#settle(change, this.#unavailable('unknown'));
+      }
+    }
+    this.#pending = this.#pending.filter(({ stage }) => stage !== 'settled');
   }
 
   #entered(change: PendingChange, entry: Entry): void {
-    change.entered = change.term === entry.term;
-    if (change.entered) return;
+    change.stage = 'entered';
+    if (change.term === entry.term) return;
     const text = 'leadership was lost before the change committed, so it was not applied: retry';
     this.#settle(change, failure('not-leader', text));
   }
@@ -227,7 +242,7 @@ export class MemberChanges implements LeaderService {
     for (const change of this.#pending) {
       if (change.waiter.deadline <= now) this.#settle(change, this.#unavailable('unknown'));
     }
-    this.#pending = this.#pending.filter(({ isSettled: settled }) => !settled);
+    this.#settleFinal();
   }
 
   failAll(result: Parameters<typeof settleWaiter>[1]): void {
@@ -236,7 +251,7 @@ export class MemberChanges implements LeaderService {
   }
 
   #settle(change: PendingChange, result: Parameters<typeof settleWaiter>[1]): void {
-    change.isSettled = true;
+    change.stage = 'settled';
     settleWaiter(change.waiter, result);
   }
 }
