@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { run } from '../../dist/test/upgrade/builds.js';
+import { compileWithKit } from '../../dist/test/upgrade/builds.js';
 import { RELEASES } from '../../dist/test/upgrade/releases.js';
 
 const RELEASE = RELEASES.find(({ version }) => version === '0.4.0');
@@ -30,9 +30,7 @@ function releaseBuild() {
   const directory = join(DIRECTORY, RELEASE.version);
   if (existsSync(join(directory, 'dist/jepsen-lite/mutants/runner.js'))) return directory;
   mkdirSync(directory, { recursive: true });
-  run('git', ['archive', '--output', join(directory, 'release.tar'), RELEASE.commit], '.');
-  run('tar', ['-xf', 'release.tar'], directory);
-  run('npm', ['run', 'build'], directory);
+  compileWithKit(RELEASE, directory);
   return directory;
 }
 

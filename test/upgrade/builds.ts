@@ -32,6 +32,8 @@ const BUILDS = resolve('dist/releases');
 const SOURCES = ['bin', 'src', 'adapters', 'package.json', 'package-lock.json'];
 /** The steps of building after the compiler's. Each release has only some of these files. */
 const STEPS = ['src/http/join-page.mjs', 'src/gateways/http/join-page.mjs', 'src/link-entries.mjs'];
+/** The scripts that bundle the compiled modules. Each release has at most one of them. */
+const BUNDLING = ['build:cli', 'build:bundle'];
 const COMPILER = resolve('node_modules/typescript/bin/tsc');
 /** The build dependencies that affect the output. */
 const BUILDING = ['typescript', '@types/node', '@types/better-sqlite3'];
@@ -97,18 +99,31 @@ function checkOut({ commit }: Release, directory: string, paths: readonly string
 }
 
 function bundle(release: Release, directory: string): void {
+  compileWithKit(release, directory);
   // The bundler reads the licences of the packages from there.
   const packages = join(directory, 'node_modules');
-  if (!checkOut(release, directory)) symlinkSync(resolve('node_modules'), packages);
-  run('npm', ['run', 'prepack'], directory);
+  if (!existsSync(packages)) symlinkSync(resolve('node_modules'), packages);
+  for (const script of BUNDLING) run('npm', ['run', '--if-present', script], directory);
   // Beside its sources, the command `holdfast` up to 0.4.0 runs the modules instead of the bundle.
   rmSync(join(directory, 'src'), { recursive: true });
 }
 
+/**
+ * Compiles all that a release ships. Its own `build` would also compile its tests and tools, which
+ * need packages that this checkout may no longer have.
+ */
+export function compileWithKit(release: Release, directory: string): void {
+  compileProjects(directory, checkOut(release, directory), ['src/cli', 'jepsen-lite/report/page']);
+}
+
 function compile(release: Release, directory: string): void {
   const hasOwn = checkOut(release, directory, ['tsconfig.base.json', ...SOURCES]);
+  compileProjects(directory, hasOwn, ['src/cli']);
+}
+
+function compileProjects(directory: string, hasOwn: boolean, projects: readonly string[]): void {
   const compiler = hasOwn ? join(directory, 'node_modules/typescript/bin/tsc') : COMPILER;
-  run(process.execPath, [compiler, '-b', 'src/cli'], directory);
+  run(process.execPath, [compiler, '-b', ...projects], directory);
   for (const step of STEPS) {
     if (existsSync(join(directory, step))) run(process.execPath, [step], directory);
   }
