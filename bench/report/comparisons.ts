@@ -59,6 +59,11 @@ export const COMPARISONS: readonly Comparison[] = [
   compare('first 500 puts, processor time in ms', ['cold', 'first 500 puts', 'cpuMs'], [2.5, 1]),
   compare('idle node, % of a core', ['idle', 'idle', 'percent'], [1, 0.5]),
   compare(
+    'idle node after 10 minutes, % of a core',
+    ['idle-aged', 'idle for 10 minutes', 'percent'],
+    [1, 0.5],
+  ),
+  compare(
     "loading 1 GB of 4 kB values through etcd's API, processor time in s",
     ['large', 'load 1,000 MB', 'cpuSeconds'],
     [1.3, 0.7],

@@ -6,7 +6,7 @@ import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
 import { failover } from './failover.ts';
 import type { Family } from './family.ts';
-import { idle } from './idle.ts';
+import { idle, idleAged } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
 import { jobs } from './jobs.ts';
 import { apply, keys, memory } from './keys.ts';
@@ -31,6 +31,7 @@ export const FAMILIES: readonly Family[] = [
   locks,
   cold,
   idle,
+  idleAged,
   large,
   kubernetes,
   inProcess,
