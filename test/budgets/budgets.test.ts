@@ -15,13 +15,13 @@ import { promisify } from 'node:util';
  * `test/transport/tcp-idle.test.ts` has the budget of idle connections.
  */
 const BUDGETS = {
-  'put, alone': { calls: 4320, messages: 4, syncs: 3, bytes: 973 },
+  'put, alone': { calls: 4200, messages: 4, syncs: 3, bytes: 973 },
   'put, under load': { calls: 920, messages: 0.04, syncs: 0.03, bytes: 865 },
   'get, alone': { calls: 1470, messages: 2.11, syncs: 0, bytes: 0 },
   'get, under load': { calls: 355, messages: 0.02, syncs: 0, bytes: 0 },
   'lock, alone': { calls: 8550, messages: 8.06, syncs: 6, bytes: 407 },
   'lock, under load': { calls: 1980, messages: 0.088, syncs: 0.06, bytes: 173 },
-  'idle second': { calls: 27_900, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
+  'idle second': { calls: 27_400, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
   'put, steady overwriting': { calls: 1200, messages: 0.04, syncs: 0.033, bytes: 1870 },
   'entry in the file store, alone': { calls: 87, syncs: 1, writes: 2, bytes: 393 },
   'entry in the file store, in a batch': { calls: 17.7, syncs: 0.05, writes: 0.1, bytes: 814 },
