@@ -74,8 +74,9 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
   /**
    * Immediately raises the cluster's level (its version) to the highest that all members support,
    * regardless of `holdLevel`. From then on no older release can participate. It also activates the
-   * versions of state machines that all members have, but does not wait for a migration. Rejects
-   * with `membership-refused` if a member supports no higher level, or cannot be reached.
+   * versions of state machines that all members have, and resolves once they are active or the last
+   * migration has begun; the status shows a migration's result. Rejects with `membership-refused`
+   * while a member supports no higher level, or if a version waits and none can be activated.
    */
   raiseLevel(options?: CallOptions): Promise<void>;
   /** Transfers leadership to the given node; by default to the most suitable follower. */

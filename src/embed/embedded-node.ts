@@ -61,10 +61,11 @@ export interface EmbeddedNode extends AsyncDisposable {
   removeMember(id: string, options?: WaitOptions): Promise<void>;
   /**
    * Raises the cluster's level (its version) to the highest one that all members support, at once
-   * and regardless of `holdLevel`. Older releases can no longer take part afterwards. It also
-   * activates the versions of state machines that all members have, but does not wait for a
-   * migration. Rejects with `membership-refused` while a member supports no higher level, or cannot
-   * be reached; see `status().level`.
+   * and regardless of `holdLevel`; see `status().level`. Older releases can no longer take part
+   * afterwards. It also activates the versions of state machines that all members have, and
+   * resolves once they are active or the last migration has begun; `status().machines` shows a
+   * migration's result. Rejects with `membership-refused` while a member supports no higher level,
+   * or if a version waits and none can be activated.
    */
   raiseLevel(options?: WaitOptions): Promise<void>;
   /** Transfers leadership to the node `to`, or by default to the best follower. */

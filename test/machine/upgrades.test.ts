@@ -21,10 +21,23 @@ const HEADER = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: ''
 
 type Program = Readonly<Record<string, number>>;
 
+/** The migrations to version 2 of the machines with these names. */
+const MIGRATIONS: Record<string, () => undefined | Generator<undefined>> = {
+  broken: () => assert.fail('a typo'),
+  converted: () => undefined,
+  *busy() {
+    for (let step = 0; step < 5; step++) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+      yield;
+    }
+  },
+};
+
 /** A state machine that returns its active version. */
-const hostedOf = (version: number): HostedMachine =>
+const hostedOf = (version: number, name = ''): HostedMachine =>
   new DefinedHostedMachine({
     version,
+    ...(version === 2 && name in MIGRATIONS && { migrate: { 2: MIGRATIONS[name]! } }),
     state: () => ({ count: 0 }),
     apply: (_state, _command: object, context) => context.version,
   });
@@ -38,7 +51,7 @@ class Upgrade {
 
   start(name: string, program: Program, options: StartOverrides = {}): Instance {
     const machines = new Map(
-      Object.entries(program).map(([key, version]) => [key, hostedOf(version)]),
+      Object.entries(program).map(([key, version]) => [key, hostedOf(version, key)]),
     );
     const stateMachine = new RegistryStateMachine({ machines });
     const peers = IDS.includes(name) ? this.cluster.peers : new Map();
@@ -152,11 +165,12 @@ test('[SM-114] a learner without the machine holds it up, and so does `holdLevel
   await upgrade.active('orders', 1);
 });
 
-/** A cluster whose nodes all have version 2 of a machine, and wait for an operator. */
-async function heldUpgrade(): Promise<Upgrade> {
+/** A cluster whose nodes all have version 2 of these machines, and wait for an operator. */
+async function heldUpgrade(machines = ['orders']): Promise<Upgrade> {
   const upgrade = new Upgrade();
-  await upgrade.bootstrap({ orders: 1 });
-  for (const name of IDS) await upgrade.restart(name, { orders: 2 }, { holdLevel: true });
+  const at = (version: number) => Object.fromEntries(machines.map((name) => [name, version]));
+  await upgrade.bootstrap(at(1));
+  for (const name of IDS) await upgrade.restart(name, at(2), { holdLevel: true });
   await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs);
   return upgrade;
 }
@@ -191,10 +205,37 @@ test('[SM-114] `raiseLevel` names a member that may lack the new version', async
   assert.equal(await upgrade.versionOf('orders'), 1);
 });
 
+test('[SM-114] `raiseLevel` names a member that lacks the new version', async () => {
+  const upgrade = await heldUpgrade();
+  await upgrade.restart('c', { orders: 1 });
+  await upgrade.cluster.world.run(SETTINGS.levelDelayMs);
+  assert.match(await raise(upgrade), /^membership-refused.* orders .*: c has version 1$/);
+});
+
+test('[SM-114] `raiseLevel` activates one machine while a member lacks another', async () => {
+  const upgrade = await heldUpgrade();
+  await upgrade.restart('c', { orders: 2, queue: 1 });
+  await upgrade.cluster.world.run(SETTINGS.levelDelayMs);
+  assert.equal(await raise(upgrade), 'done');
+  assert.equal(await upgrade.versionOf('orders'), 2);
+});
+
+test('[SM-114] `raiseLevel` waits for the last migration, also after one that fails', async () => {
+  for (const first of ['busy', 'broken']) {
+    const upgrade = await heldUpgrade([first, 'converted']);
+    assert.equal(await raise(upgrade), 'done');
+    const { id: leader } = upgrade.cluster.currentLeader()!.node.status();
+    const active = { name: 'converted', version: 2, newest: 2, waitsFor: undefined };
+    assert.deepEqual(upgrade.statusOf('converted', leader), active);
+    const again = first === 'busy' ? /^done$/ : /^membership-refused.* broken .* failed: .*a typo/;
+    assert.match(await raise(upgrade), again);
+  }
+});
+
 test('[SM-114] `raiseLevel` fails if its leader is deposed before the activation', async () => {
   const upgrade = await heldUpgrade();
   const outcome = await raise(upgrade, (leader) => upgrade.cluster.isolate(leader));
-  assert.match(outcome, /^no-quorum, unknown/);
+  assert.match(outcome, /^not-leader, unknown: the leader changed/);
   upgrade.cluster.heal();
   await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs);
   assert.equal(await upgrade.versionOf('orders'), 1);

@@ -266,7 +266,7 @@ export class ClusterLevel {
   }
 }
 
-export function throwIfBlocked(blocker: string | undefined): void {
+function throwIfBlocked(blocker: string | undefined): void {
   if (blocker === undefined) return;
   throw new HoldfastError(
     'membership-refused',

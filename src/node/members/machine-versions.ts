@@ -3,7 +3,7 @@ import { levelFor, supports } from '../../base/index.ts';
 import type { DroppedMachine, NamedMachineStatus } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { InnerMachines, StateMachine } from '../runtime/state-machine.ts';
-import { holder, throwIfBlocked, type ClusterLevel, type Known } from './cluster-level.ts';
+import { holder, type ClusterLevel, type Known } from './cluster-level.ts';
 
 type Versions = ReadonlyMap<string, number>;
 
@@ -126,21 +126,29 @@ export class MachineVersions {
     this.#approved = { versions: this.#allHave(), term: this.#level.term };
   }
 
-  /** Throws `membership-refused` if a version is not active, and a member may lack it unnoticed. */
-  checkReachable(): void {
-    if (this.status().every(({ version, newest }) => version === newest)) return;
-    throwIfBlocked(this.#level.unreachable(this.#level.members()));
+  /** Whether an approved version is still to be activated, or its migration to begin. */
+  get isActivating(): boolean {
+    return this.#hasOpen(this.#approved.versions);
   }
 
-  /** Whether an approved version can be activated, but is not active, and no migration runs. */
-  get isActivating(): boolean {
+  /** Says why an approval would activate nothing now, if a version is waiting. */
+  get obstacle(): string | undefined {
+    if (this.work !== undefined || this.#hasOpen(this.#allHave())) return undefined;
+    const waiting = this.status().find(({ waitsFor }) => waitsFor !== undefined);
+    if (waiting === undefined) return undefined;
+    const { name, newest, waitsFor } = waiting;
+    return `version ${newest} of state machine ${name} cannot be activated now: ${waitsFor}`;
+  }
+
+  #hasOpen(versions: Versions): boolean {
     const { inForce = NONE, dropped = NO_NAMES, migrations } = this.#machine.machines ?? {};
-    const isOpen = ([name, version]: readonly [string, number]): boolean =>
-      version > (inForce.get(name) ?? 0) &&
-      !dropped.has(name) &&
-      migrations?.has(name) !== true &&
-      !this.#isEarly(name, version);
-    return this.work === undefined && [...this.#approved.versions].some(isOpen);
+    return [...versions].some(
+      ([name, version]) =>
+        version > (inForce.get(name) ?? 0) &&
+        !dropped.has(name) &&
+        migrations?.has(name) !== true &&
+        !this.#isEarly(name, version),
+    );
   }
 
   /**
@@ -155,8 +163,9 @@ export class MachineVersions {
     const members = this.#level.members();
     const delayMs = members.length === 1 ? 0 : this.#runtime.settings.levelDelayMs;
     const mayRise = nowMs - this.#common.sinceMs >= delayMs && holder(members) === undefined;
-    const { versions: approved, term } = this.#approved;
-    return mayRise || (term === this.#level.term && text === textOf(approved)) ? versions : NONE;
+    if (mayRise) return versions;
+    const approved = this.#approved.term === this.#level.term ? this.#approved.versions : NONE;
+    return new Map([...versions].filter(([name, version]) => approved.get(name) === version));
   }
 
   /** The machines that all members have, in the highest versions that all support. */

@@ -83,7 +83,6 @@ export class MemberChanges implements LeaderService {
       const raisesLevel = change.type === 'raiseLevel';
       if (raisesLevel && this.#level.awaitsSpares) return false;
       const target = raisesLevel ? this.#level.target() : targetOf(this.#raft.membership, change);
-      if (raisesLevel) this.#machines.checkReachable();
       if (change.type === 'standDown') this.#checkMayDropData(change.id);
       if (change.type === 'giveUpStore') this.#checkNoneCatchingUp(change.id);
       this.#checkQuorum(target);
@@ -91,6 +90,8 @@ export class MemberChanges implements LeaderService {
       const isAppended = result.type === 'appended';
       if (!isAppended && result.reason !== 'unchanged')
         return this.#rejected(waiter, result.reason);
+      const obstacle = raisesLevel && !isAppended ? this.#machines.obstacle : undefined;
+      if (obstacle !== undefined) throw new HoldfastError('membership-refused', obstacle);
       if (raisesLevel) this.#machines.approve();
       const { term, lastIndex: index } = this.#raft;
       const stage = isAppended ? 'appended' : 'final';
@@ -220,7 +221,8 @@ export class MemberChanges implements LeaderService {
       if (!change.raisesLevel || !this.#machines.isActivating) {
         this.#settle(change, { type: 'ok', payload: DONE });
       } else if (this.#raft.role !== 'leader' || this.#raft.term !== change.term) {
-        this.#settle(change, this.#unavailable('unknown'));
+        const text = 'the leader changed before all versions of state machines were active: retry';
+        this.#settle(change, failure('not-leader', text, { outcome: 'unknown' }));
       }
     }
     this.#pending = this.#pending.filter(({ stage }) => stage !== 'settled');
