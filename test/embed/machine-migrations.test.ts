@@ -39,14 +39,20 @@ const statusOf = (node: HoldfastNode) => node.status().machines![0]!;
 
 /** Three nodes with the first version and one seat. They keep their stores across restarts. */
 async function deployment(options: Partial<RegistryNodeOptions> = {}) {
+  const others = options.machines;
   const addresses = await freeAddresses(IDS.length);
   const peers = Object.fromEntries(IDS.map((id, i) => [id, addresses[i]!]));
   const stores = IDS.map(() => new MemoryLogStore());
   const nodes: HoldfastNode[] = [];
-  const deploy = async (seats: typeof first, places = [0, 1, 2]): Promise<void> => {
+  const deploy = async (seats: typeof first, places = [0, 1, 2], more = others): Promise<void> => {
     await Promise.all(places.map(async (i) => await nodes[i]?.stop()));
     const start = async (i: number): Promise<void> => {
-      const own = { id: IDS[i]!, store: stores[i]!, machines: { seats }, log: () => undefined };
+      const own = {
+        id: IDS[i]!,
+        store: stores[i]!,
+        machines: { seats, ...more },
+        log: () => undefined,
+      };
       const settings = { ...SETTINGS, levelDelayMs: 50, ...options.settings };
       nodes[i] = await Holdfast.start({ ...options, ...own, peers, settings });
     };
@@ -286,4 +292,41 @@ test('[SM-890] a migration of any shape runs, or fails with its cause', () => {
   };
   assert.throws(() => stepsOf((state) => shapes.withoutStar(state)), /use `yield\*`/);
   assert.throws(() => stepsOf((state) => shapes.asynchronous(state)), /not iterable/);
+});
+
+test('[SM-114] `raiseLevel` waits for the last migration, despite a second call', async () => {
+  const tickets = (version: number) => ({
+    tickets: defineStateMachine({
+      name: 'tickets',
+      version,
+      ...(version === 2 && { migrate: { 2: () => undefined } }),
+      state: () => ({}),
+      apply: () => undefined,
+    }),
+  });
+  const settings = { electionTimeoutMs: 2_000 };
+  await using cluster = await deployment({ holdLevel: true, machines: tickets(1), settings });
+  const { nodes } = cluster;
+  const progress = { isHeld: true, isRaised: false };
+  const held = seatsWith(function* () {
+    while (progress.isHeld) yield;
+  });
+  await cluster.deploy(held, [0, 1, 2], tickets(2));
+  await cluster.all('the approval', ({ waitsFor }) => /runs with holdLevel/.test(waitsFor ?? ''));
+  await until('a leader', () => nodes.some((node) => node.status().role === 'leader'));
+  const leader = nodes.find((node) => node.status().role === 'leader')!;
+  const away = nodes.findIndex((node) => node !== leader);
+  const raising = leader.raiseLevel({ timeout: '60s' }).then(() => (progress.isRaised = true));
+  try {
+    await cluster.all('the migration', ({ waitsFor }) => /is running/.test(waitsFor ?? ''));
+    await nodes[away]!.stop();
+    await until('the loss', () => /not connected/.test(leader.status().machines![1]!.waitsFor!));
+    await assert.rejects(leader.raiseLevel(), /tickets cannot be activated now: . is not conn/);
+    assert.equal(progress.isRaised, false);
+  } finally {
+    progress.isHeld = false;
+  }
+  await cluster.deploy(held, [away], tickets(2));
+  await raising;
+  await until('both', () => leader.status().machines!.every(({ version }) => version === 2));
 });

@@ -22,15 +22,9 @@ const HEADER = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: ''
 type Program = Readonly<Record<string, number>>;
 
 /** The migrations to version 2 of the machines with these names. */
-const MIGRATIONS: Record<string, () => undefined | Generator<undefined>> = {
+const MIGRATIONS: Record<string, () => void> = {
   broken: () => assert.fail('a typo'),
   converted: () => undefined,
-  *busy() {
-    for (let step = 0; step < 5; step++) {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
-      yield;
-    }
-  },
 };
 
 /** A state machine that returns its active version. */
@@ -220,16 +214,13 @@ test('[SM-114] `raiseLevel` activates one machine while a member lacks another',
   assert.equal(await upgrade.versionOf('orders'), 2);
 });
 
-test('[SM-114] `raiseLevel` waits for the last migration, also after one that fails', async () => {
-  for (const first of ['busy', 'broken']) {
-    const upgrade = await heldUpgrade([first, 'converted']);
-    assert.equal(await raise(upgrade), 'done');
-    const { id: leader } = upgrade.cluster.currentLeader()!.node.status();
-    const active = { name: 'converted', version: 2, newest: 2, waitsFor: undefined };
-    assert.deepEqual(upgrade.statusOf('converted', leader), active);
-    const again = first === 'busy' ? /^done$/ : /^membership-refused.* broken .* failed: .*a typo/;
-    assert.match(await raise(upgrade), again);
-  }
+test('[SM-114] a failed migration holds up no other, and the next call names it', async () => {
+  const upgrade = await heldUpgrade(['broken', 'converted']);
+  assert.equal(await raise(upgrade), 'done');
+  const { id: leader } = upgrade.cluster.currentLeader()!.node.status();
+  const active = { name: 'converted', version: 2, newest: 2, waitsFor: undefined };
+  assert.deepEqual(upgrade.statusOf('converted', leader), active);
+  assert.match(await raise(upgrade), /^membership-refused.* broken .* failed: .*a typo/);
 });
 
 test('[SM-114] `raiseLevel` fails if its leader is deposed before the activation', async () => {

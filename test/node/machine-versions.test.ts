@@ -57,6 +57,19 @@ test('[OWN-9] replicas go over to a newer version at one command, once all know 
   assert.equal(back.machine.snapshotVersions[0], 2);
 });
 
+test('[OWN-9] `raiseLevel` names the member that holds a version back', async () => {
+  const cluster = new Cluster(IDS, { settings: SETTINGS });
+  await cluster.startAll();
+  await write(cluster, 'old');
+  for (const name of ['a', 'b']) await restart(cluster, name, NEWER);
+  await cluster.world.run(1_000);
+  let outcome: string | undefined;
+  const raising = cluster.at('a').node.changeMembership({ type: 'raiseLevel' });
+  void raising.then(() => 'done', String).then((text) => (outcome = text));
+  await cluster.world.until('a result', () => outcome !== undefined);
+  assert.match(outcome!, /version 2 of the state machine cannot .*: c supports only version 1/);
+});
+
 test('[OWN-10] a node with older code than the active version stops, unchanged', async () => {
   const cluster = new Cluster(IDS, { settings: SETTINGS });
   for (const name of IDS) cluster.start(name, cluster.peers, NEWER);

@@ -9,6 +9,7 @@ type Versions = ReadonlyMap<string, number>;
 
 const NONE: Versions = new Map();
 const NO_NAMES: ReadonlySet<string> = new Set();
+const MIGRATING = 'its migration is running, and calls wait for it';
 /** How often a leader checks for members that lack a hosted state machine. */
 const CHECK_INTERVAL_MS = 1_000;
 
@@ -133,11 +134,14 @@ export class MachineVersions {
 
   /** Says why an approval would activate nothing now, if a version is waiting. */
   get obstacle(): string | undefined {
-    if (this.work !== undefined || this.#hasOpen(this.#allHave())) return undefined;
-    const waiting = this.status().find(({ waitsFor }) => waitsFor !== undefined);
+    if (this.#hasOpen(this.#allHave())) return undefined;
+    const hosted = this.status().map((one) => ({ ...one, name: `state machine ${one.name}` }));
+    const waiting = [...hosted, { ...this.#level.machineStatus(), name: 'the state machine' }].find(
+      ({ waitsFor }) => waitsFor !== undefined && waitsFor !== MIGRATING,
+    );
     if (waiting === undefined) return undefined;
     const { name, newest, waitsFor } = waiting;
-    return `version ${newest} of state machine ${name} cannot be activated now: ${waitsFor}`;
+    return `version ${newest} of ${name} cannot be activated now: ${waitsFor}`;
   }
 
   #hasOpen(versions: Versions): boolean {
@@ -232,7 +236,7 @@ export class MachineVersions {
 }
 
 function statusOf({ error }: { readonly error?: string }) {
-  if (error === undefined) return { waitsFor: 'its migration is running, and calls wait for it' };
+  if (error === undefined) return { waitsFor: MIGRATING };
   const waitsFor =
     `its migration failed: ${error}. The old version stays active. Deploy a corrected migration: ` +
     'it runs again once every node was restarted';
