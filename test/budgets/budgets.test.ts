@@ -23,6 +23,7 @@ const BUDGETS = {
   'lock, under load': { calls: 1980, messages: 0.088, syncs: 0.06, bytes: 173 },
   'idle second': { calls: 27_400, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
   'put, steady overwriting': { calls: 1200, messages: 0.04, syncs: 0.033, bytes: 1870 },
+  'put, overwriting 2 MiB': { calls: 1130, messages: 0.04, syncs: 0.03, bytes: 6250 },
   'entry in the file store, alone': { calls: 87, syncs: 1, writes: 2, bytes: 393 },
   'entry in the file store, in a batch': { calls: 17.7, syncs: 0.05, writes: 0.1, bytes: 814 },
   'round trip over TCP, alone': { calls: 288, writes: 2, bytes: 624 },

@@ -11,9 +11,9 @@ const LOADS = {
   alone: { inFlight: 1, rounds: 100 },
   'under load': { inFlight: 100, rounds: 5 },
 };
-const VALUE = new Uint8Array(256);
+let value = new Uint8Array(256);
 const OPERATIONS: Record<string, (registry: Registry, key: string) => Promise<unknown>> = {
-  put: (registry, key) => registry.put(key, VALUE),
+  put: (registry, key) => registry.put(key, value),
   get: (registry, key) => registry.get(key),
   lock: async (registry, key) => await (await registry.lock(key)).unlock(),
 };
@@ -93,9 +93,16 @@ for (const operation of Object.keys(OPERATIONS)) {
 await cluster.world.run(5_000);
 await measure('idle second', IDLE_SECONDS, () => cluster.world.run(1_000 * IDLE_SECONDS));
 
-const overwritten = await startCluster(OVERWRITING);
-await run(overwritten, 'put', 100, 15);
-await measure('put, steady overwriting', 100 * 30, () => run(overwritten, 'put', 100, 30));
+// With the larger values the state exceeds 1 MiB, from where on snapshots are spaced by its size.
+for (const [name, bytes] of Object.entries({
+  'steady overwriting': 256,
+  'overwriting 2 MiB': 2048,
+})) {
+  value = new Uint8Array(bytes);
+  const overwritten = await startCluster(OVERWRITING);
+  await run(overwritten, 'put', 100, 15);
+  await measure(`put, ${name}`, 100 * 30, () => run(overwritten, 'put', 100, 30));
+}
 
 await measureFileStore(measure);
 await measureTcp(measure);
