@@ -294,16 +294,17 @@ test('[SM-890] a migration of any shape runs, or fails with its cause', () => {
   assert.throws(() => stepsOf((state) => shapes.asynchronous(state)), /not iterable/);
 });
 
+const tickets = (version: number) => ({
+  tickets: defineStateMachine({
+    name: 'tickets',
+    version,
+    ...(version === 2 && { migrate: { 2: () => undefined } }),
+    state: () => ({}),
+    apply: () => undefined,
+  }),
+});
+
 test('[SM-114] `raiseLevel` waits for the last migration, despite a second call', async () => {
-  const tickets = (version: number) => ({
-    tickets: defineStateMachine({
-      name: 'tickets',
-      version,
-      ...(version === 2 && { migrate: { 2: () => undefined } }),
-      state: () => ({}),
-      apply: () => undefined,
-    }),
-  });
   const settings = { electionTimeoutMs: 2_000 };
   await using cluster = await deployment({ holdLevel: true, machines: tickets(1), settings });
   const { nodes } = cluster;
