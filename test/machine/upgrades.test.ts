@@ -13,6 +13,7 @@ import type { NodeSettings, NodeStatus } from '../../src/node/index.ts';
 import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import { Cluster, id, type Instance, type StartOverrides } from '../node/support/cluster.ts';
+import { outcomeOf } from '../node/support/outcome.ts';
 import { rejected, resultOf } from '../registry/rig.ts';
 
 const IDS = ['a', 'b', 'c'];
@@ -172,14 +173,9 @@ async function heldUpgrade(machines = ['orders']): Promise<Upgrade> {
 /** Raises the level on the leader, and returns `done` or the error. */
 async function raise({ cluster }: Upgrade, meanwhile?: (leader: string) => void): Promise<string> {
   const { node } = await cluster.leader();
-  let outcome: string | undefined;
-  void node.changeMembership({ type: 'raiseLevel' }).then(
-    () => (outcome = 'done'),
-    (error) => (outcome = `${error.code}, ${error.outcome}: ${error.message}`),
-  );
+  const raising = node.changeMembership({ type: 'raiseLevel' });
   meanwhile?.(node.status().id);
-  await cluster.world.until('a result', () => outcome !== undefined);
-  return outcome!;
+  return await outcomeOf(cluster, raising);
 }
 
 test('[SM-114] `raiseLevel` returns once the new version is active', async () => {
@@ -226,7 +222,7 @@ test('[SM-114] a failed migration holds up no other, and the next call names it'
 test('[SM-114] `raiseLevel` fails if its leader is deposed before the activation', async () => {
   const upgrade = await heldUpgrade();
   const outcome = await raise(upgrade, (leader) => upgrade.cluster.isolate(leader));
-  assert.match(outcome, /^not-leader, unknown: the leader changed/);
+  assert.match(outcome, /^not-leader unknown: the leader changed/);
   upgrade.cluster.heal();
   await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs);
   assert.equal(await upgrade.versionOf('orders'), 1);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import { Cluster, type Instance } from './support/cluster.ts';
+import { outcomeOf } from './support/outcome.ts';
 
 const IDS = ['a', 'b', 'c'];
 const SETTINGS = { levelDelayMs: 1000, snapshotEveryEntries: 20, trailingEntries: 5 };
@@ -63,11 +64,9 @@ test('[OWN-9] `raiseLevel` names the member that holds a version back', async ()
   await write(cluster, 'old');
   for (const name of ['a', 'b']) await restart(cluster, name, NEWER);
   await cluster.world.run(1_000);
-  let outcome: string | undefined;
   const raising = cluster.at('a').node.changeMembership({ type: 'raiseLevel' });
-  void raising.then(() => 'done', String).then((text) => (outcome = text));
-  await cluster.world.until('a result', () => outcome !== undefined);
-  assert.match(outcome!, /version 2 of the state machine cannot .*: c supports only version 1/);
+  const outcome = await outcomeOf(cluster, raising);
+  assert.match(outcome, /version 2 of the state machine cannot .*: c supports only version 1/);
 });
 
 test('[OWN-10] a node with older code than the active version stops, unchanged', async () => {

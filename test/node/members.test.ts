@@ -6,26 +6,10 @@ import type { MembershipChange } from '../../src/node/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import { Cluster, id } from './support/cluster.ts';
 import type { Instance } from './support/cluster.ts';
+import { outcomeOf } from './support/outcome.ts';
 
 const SETTINGS = { snapshotEveryEntries: 20, trailingEntries: 5 };
 const NOBODY: ReadonlyMap<NodeId, string> = new Map();
-
-/** Runs the world until the promise settles; an error's code and outcome, or 'done'. */
-async function outcomeOf(cluster: Cluster, promise: Promise<unknown>): Promise<string> {
-  let outcome = '';
-  const watched = (async () => {
-    try {
-      await promise;
-      outcome = 'done';
-    } catch (error) {
-      assert.ok(error instanceof HoldfastError);
-      outcome = `${error.code} ${error.outcome}: ${error.message}`;
-    }
-  })();
-  await cluster.world.until('it is decided', () => outcome !== '');
-  await watched;
-  return outcome;
-}
 
 function change(cluster: Cluster, via: Instance, wanted: MembershipChange): Promise<string> {
   return outcomeOf(cluster, via.node.changeMembership(wanted));
