@@ -1,5 +1,6 @@
 /** Two replicas that apply the same entries in steps, as a node does. */
 import assert from 'node:assert/strict';
+import { GCProfiler } from 'node:v8';
 import {
   encodeCommand,
   NODE,
@@ -17,15 +18,27 @@ export const SLACK = 0.35;
 
 export interface Applied {
   readonly result: Uint8Array;
-  /** The processor time of the longest step, which other processes do not add to. */
+  /** The time of the longest step. See `timed`. */
   readonly stepMs: number;
 }
 
+/**
+ * Measures the time of `work` itself, as the lower of two upper bounds. The processor time leaves
+ * out other processes. The elapsed time less the full garbage collections leaves out V8's other
+ * threads, and pauses whose length depends on the heap of the whole test, whichever step they hit.
+ */
 export function timed<T>(work: () => T): { readonly value: T; readonly ms: number } {
+  const collections = new GCProfiler();
+  collections.start();
   const before = process.cpuUsage();
+  const begun = performance.now();
   const value = work();
+  let elapsedMs = performance.now() - begun;
   const { user, system } = process.cpuUsage(before);
-  return { value, ms: (user + system) / 1000 };
+  for (const { gcType, cost } of collections.stop().statistics) {
+    if (gcType === 'MarkSweepCompact') elapsedMs -= cost / 1000;
+  }
+  return { value, ms: Math.min(elapsedMs, (user + system) / 1000) };
 }
 
 export function applyInSteps(rig: Rig, bytes: Uint8Array): Applied {
@@ -81,7 +94,7 @@ export class Replicas {
     this.#second = first.restored(first.snapshot());
   }
 
-  /** A pause of the garbage collector hits one replica, and a step that is long hits both. */
+  /** A chance delay hits one replica, and a step that is long hits both. */
   apply(bytes: Uint8Array): Applied {
     const one = applyInSteps(this.first, bytes);
     const other = applyInSteps(this.#second, bytes);
