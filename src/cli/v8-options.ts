@@ -1,13 +1,17 @@
 /** Sets options of V8 for a process that only runs a node. */
 import { setFlagsFromString } from 'node:v8';
 
-/**
- * Turns off V8's pretenuring. Call it before the first request. V8 records which allocation sites
- * produce long-lived objects, and from then on allocates their objects in the old generation. Under
- * heavy load at a node's start, requests wrongly look long-lived. Each later request then keeps its
- * receive buffer until the next major collection, and major collections become several times as
- * frequent (an eighth of all CPU time).
- */
+/** Makes major garbage collections rarer. Call it before the first request. */
 export function tuneCollector(): void {
+  // V8 records which allocation sites produce long-lived objects, and from then on allocates their
+  // objects in the old generation. Under heavy load at a node's start, requests wrongly look
+  // long-lived. Each later request then keeps its receive buffer until the next major collection,
+  // and major collections become several times as frequent (an eighth of all CPU time).
   setFlagsFromString('--no-allocation-site-pretenuring');
+  // Node.js 24 lets new buffers pile up until V8 marks the whole heap, after every 64 MiB. That
+  // takes two fifths of the CPU time of an import. With this option a minor collection frees them
+  // first, as in earlier versions. Later versions lack the option.
+  if (process.versions.node.startsWith('24.')) {
+    setFlagsFromString('--scavenger-max-new-space-capacity-mb=8');
+  }
 }

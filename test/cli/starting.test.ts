@@ -52,13 +52,28 @@ test('[CLI-125] checking a history does not load the code of a cluster', () => {
   );
 });
 
-test('V8 knows every option that serve sets', () => {
+/** Runs `code` in a new process that has the options of V8 that `serve` sets. */
+function runTuned(code: string) {
   const module = new URL('src/cli/v8-options.js', BUILD).href;
-  const code = `import { tuneCollector } from '${module}';
-tuneCollector();`;
-  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', code], {
-    encoding: 'utf8',
-  });
+  const program = `import { tuneCollector } from '${module}';
+tuneCollector();
+${code}`;
+  return spawnSync(process.execPath, ['--input-type=module', '-e', program], { encoding: 'utf8' });
+}
+
+test('V8 knows every option that serve sets', () => {
+  const { status, stderr } = runTuned('');
   // V8 only prints a line about an option that it does not know.
   assert.deepEqual([status, stderr], [0, '']);
+});
+
+const skip = Number.parseInt(process.versions.node, 10) > 24 && 'V8 has no option for this';
+
+test('in serve, short-lived buffers cause no major garbage collection', { skip }, () => {
+  const { stdout } = runTuned(`import { GCProfiler } from 'node:v8';
+const profiler = new GCProfiler();
+profiler.start();
+for (let i = 0; i < 1024; i++) new Uint8Array(256 * 1024);
+console.log([...new Set(profiler.stop().statistics.map(({ gcType }) => gcType))].join());`);
+  assert.equal(stdout, 'Scavenge\n');
 });
