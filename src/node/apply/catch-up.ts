@@ -9,25 +9,31 @@ export class CatchUp {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #applier: Applier;
-  /** The index and time at which the replay of the stored log began. */
-  #from: { readonly index: LogIndex; readonly at: number };
+  /**
+   * The index and time at which the replay of the stored log began. As one object they made
+   * Node.js 24 deoptimize the callers of `isReplaying` over and over.
+   */
+  #fromIndex: LogIndex;
+  #fromAt: number;
 
   constructor(runtime: Runtime, raft: Raft, applier: Applier) {
     this.#runtime = runtime;
     this.#raft = raft;
     this.#applier = applier;
-    this.#from = { index: applier.index, at: runtime.environment.now() };
+    this.#fromIndex = applier.index;
+    this.#fromAt = runtime.environment.now();
   }
 
   /** Restarts the measurement of progress after a snapshot has replaced the state. */
   restored(): void {
-    this.#from = { index: this.#applier.index, at: this.#runtime.environment.now() };
+    this.#fromIndex = this.#applier.index;
+    this.#fromAt = this.#runtime.environment.now();
   }
 
   /** The progress of the running restore, as a phrase to follow this node's name. */
   get restoring(): string | undefined {
     const { restored } = this.#applier;
-    return restored && restoreText(restored, this.#raft.inheritedIndex - this.#from.index);
+    return restored && restoreText(restored, this.#raft.inheritedIndex - this.#fromIndex);
   }
 
   /** The remaining work, as a phrase to follow this node's name; undefined once all is done. */
@@ -46,10 +52,9 @@ export class CatchUp {
   }
 
   get #replayed(): StartupProgress | undefined {
-    const { index, at } = this.#from;
-    const all = Math.min(this.#raft.commitIndex, this.#raft.inheritedIndex) - index;
-    const done = this.#applier.index - index;
+    const all = Math.min(this.#raft.commitIndex, this.#raft.inheritedIndex) - this.#fromIndex;
+    const done = this.#applier.index - this.#fromIndex;
     if (done >= all) return undefined;
-    return { done, all, tookMs: this.#runtime.environment.now() - at };
+    return { done, all, tookMs: this.#runtime.environment.now() - this.#fromAt };
   }
 }
