@@ -1,9 +1,10 @@
 /** Clusters of nodes that know different levels, as during an upgrade. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { HoldfastError, NEWEST_LEVEL, NewerFormatError, releaseOf } from '../../src/base/index.ts';
+import { NEWEST_LEVEL, NewerFormatError, releaseOf } from '../../src/base/index.ts';
 import type { ClusterView, LevelStatus } from '../../src/node/index.ts';
 import { Cluster, type Instance } from './support/cluster.ts';
+import { outcomeOf } from './support/outcome.ts';
 import { text } from './support/machine.ts';
 
 const IDS = ['a', 'b', 'c'];
@@ -20,21 +21,6 @@ async function restart(cluster: Cluster, name: string, options = {}): Promise<In
   const instance = cluster.start(name, cluster.peers, options);
   await cluster.leader();
   return instance;
-}
-
-async function rejectionOf(cluster: Cluster, raised: Promise<void>): Promise<string> {
-  let message = '';
-  const watched = raised.then(
-    () => assert.fail('it was raised'),
-    (error: unknown) => {
-      assert.ok(error instanceof HoldfastError);
-      assert.equal(error.code, 'membership-refused');
-      ({ message } = error);
-    },
-  );
-  await cluster.world.until('it is refused', () => message !== '');
-  await watched;
-  return message;
 }
 
 test('[LEVEL-5] a new cluster begins at the highest level all initial members know', async () => {
@@ -111,10 +97,11 @@ test('[LEVEL-7] with holdLevel the level waits for an operator', async () => {
   for (const name of IDS) cluster.start(name, cluster.peers, OLDER);
   await cluster.leader();
   await restart(cluster, 'a', { holdLevel: true });
-  const early = await rejectionOf(
+  const early = await outcomeOf(
     cluster,
     cluster.at('a').node.changeMembership({ type: 'raiseLevel' }),
   );
+  assert.match(early, /^membership-refused /);
   assert.match(early, /b runs release/);
   for (const name of ['b', 'c']) await restart(cluster, name);
   await cluster.world.run(5_000);
