@@ -10,8 +10,8 @@ export class CatchUp {
   readonly #raft: Raft;
   readonly #applier: Applier;
   /**
-   * The index and time at which the replay of the stored log began. As one object they made
-   * Node.js 24 deoptimize the callers of `isReplaying` over and over.
+   * The index and time at which the replay of the stored log began. One object for both would
+   * make Node.js 24 deoptimize the callers of `isReplaying` over and over.
    */
   #fromIndex: LogIndex;
   #fromAt: number;
