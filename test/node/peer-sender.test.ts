@@ -80,6 +80,21 @@ test('[NODE-641] a commit that waits is announced soon, or by the next append', 
   assert.deepEqual(left, ['appendRequest 2 to c', 'flush']);
 });
 
+test('[NODE-641] a commit waits its full time, also right after a superseded one', async () => {
+  const { world, sender, left } = begin();
+  sender.send(commitOf(B, 2));
+  await world.run(1);
+  sender.send(append(B, 2, [ENTRY]));
+  await world.run(1);
+  sender.send(commitOf(B, 3));
+  await world.run(2);
+  sender.send(commitOf(B, 4));
+  await world.run(0.9);
+  assert.deepEqual(left.splice(0), ['appendRequest 2 to b']);
+  await world.run(0.2);
+  assert.deepEqual(left, ['appendRequest 4 to b', 'flush']);
+});
+
 test('[NODE-641] a commit that waits is announced before a read index', async () => {
   const { world, sender, left } = begin();
   sender.send(commitOf(B, 5));

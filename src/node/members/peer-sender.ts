@@ -25,6 +25,8 @@ export class PeerSender {
   /** The latest held message of each kind, by receiver. */
   readonly #heartbeats = new Map<NodeId, HeartbeatRequest>();
   readonly #commits = new Map<NodeId, AppendRequest>();
+  /** When the oldest held message is due. */
+  #dueAt = 0;
   #cancelTimer: (() => void) | undefined;
 
   constructor(
@@ -54,8 +56,9 @@ export class PeerSender {
   /** Sends or holds a message, and drops the held one, which it supersedes. */
   #replace<M extends HeartbeatRequest | AppendRequest>(held: Map<NodeId, M>, message: M): void {
     if (message.mayWait === true) {
+      if (!this.#isHolding()) this.#dueAt = this.#runtime.environment.now() + HOLD_MS;
       held.set(message.to, message);
-      this.#cancelTimer ??= this.#runtime.environment.setTimer(HOLD_MS, () => this.#release());
+      if (this.#cancelTimer === undefined) this.#setTimer(HOLD_MS);
     } else {
       held.delete(message.to);
       this.#transmit(message);
@@ -71,9 +74,20 @@ export class PeerSender {
     this.#messages.sent(message);
   }
 
+  #isHolding(): boolean {
+    return this.#commits.size + this.#heartbeats.size > 0;
+  }
+
+  #setTimer(delayMs: number): void {
+    this.#cancelTimer = this.#runtime.environment.setTimer(delayMs, () => this.#release());
+  }
+
   #release(): void {
     this.#cancelTimer = undefined;
-    if (this.#commits.size + this.#heartbeats.size === 0) return;
+    if (!this.#isHolding()) return;
+    // The timer may have been set for an earlier message, which was superseded.
+    const leftMs = Math.round(this.#dueAt - this.#runtime.environment.now());
+    if (leftMs > 0) return this.#setTimer(leftMs);
     for (const held of [this.#commits, this.#heartbeats]) {
       for (const message of held.values()) this.#transmit(message);
       held.clear();
