@@ -140,7 +140,7 @@ export class Engine {
     );
     this.proposals = this.#part(new Proposals(runtime, raft, stamp, unavailable));
     this.capacity = this.#part(this.#createCapacity());
-    this.delay = new CommitDelay(runtime);
+    this.delay = new CommitDelay(runtime, () => this.health.averageWriteMs);
     this.reads = this.#part(new Reads(runtime, raft, unavailable));
     this.autopilot = this.#createAutopilot(stamp);
     const spares = this.autopilot?.spares.bind(this.autopilot);

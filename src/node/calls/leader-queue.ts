@@ -114,7 +114,7 @@ export class LeaderQueue {
     if (this.#raft.role === 'leader') {
       const { service } = this.#options;
       const { delay } = service;
-      if (delay?.waits(this.#queue.length, now) === true) return;
+      if (delay?.waits(this.#queue, now) === true) return;
       delay?.taken();
       const rest = service.lead(this.#takeAll());
       for (const waiter of rest) this.#push(waiter);

@@ -81,7 +81,7 @@ export class Proposals {
     return this.#runs.reduce((sum, { batched }) => sum + batched, 0);
   }
 
-  /** Returns how many commands were settled since the last call. */
+  /** Returns how many commands were settled since the last call, counting each one in a batch. */
   takeSettled(): number {
     const settled = this.#settled;
     this.#settled = 0;
@@ -224,8 +224,9 @@ export class Proposals {
     if (slot >= run.waiters.length) return;
     run.resolved += 1;
     this.#clock.applied(run.takenAt, run.firstIndex + slot);
-    if (slot + 1 === run.waiters.length && this.#inOrder && this.#runs[0] === run) {
-      this.#runs.shift();
+    if (slot + 1 === run.waiters.length) {
+      this.#settled += run.batched;
+      if (this.#inOrder && this.#runs[0] === run) this.#runs.shift();
     }
     if (run.term !== term) this.#settle(run, slot, this.#superseded());
     else if (result instanceof HoldfastError)

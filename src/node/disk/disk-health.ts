@@ -61,6 +61,10 @@ export class DiskHealth {
     return this.#latency.warning(this.#raft.role === 'leader');
   }
 
+  get averageWriteMs(): number {
+    return this.#latency.averageMs;
+  }
+
   wrote(tookMs: number): void {
     this.#latency.wrote(tookMs);
     if (tookMs > this.#runtime.settings.slowWriteMs) this.#slow(tookMs);

@@ -18,6 +18,10 @@ export class DiskLatency {
     this.#runtime = runtime;
   }
 
+  get averageMs(): number {
+    return this.#averageMs;
+  }
+
   wrote(tookMs: number): void {
     const { environment, settings } = this.#runtime;
     this.#wroteAt = environment.now();
