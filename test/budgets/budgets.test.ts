@@ -22,6 +22,7 @@ const BUDGETS = {
   'lock, alone': { calls: 8550, messages: 8.06, syncs: 6, bytes: 407 },
   'lock, under load': { calls: 1980, messages: 0.08, syncs: 0.06, bytes: 173 },
   'idle second': { calls: 27_400, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
+  'put, one of three callers lags': { calls: 2350, messages: 1.33, syncs: 1, bytes: 945 },
   'put, steady overwriting': { calls: 1200, messages: 0.04, syncs: 0.033, bytes: 1870 },
   'put, overwriting 2 MiB': { calls: 1130, messages: 0.04, syncs: 0.03, bytes: 6250 },
   'entry in the file store, alone': { calls: 87, syncs: 1, writes: 2, bytes: 393 },

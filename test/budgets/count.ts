@@ -55,10 +55,15 @@ async function run(
   operation: string,
   inFlight: number,
   rounds: number,
+  lagMs = 0,
 ): Promise<void> {
   let running = inFlight;
   const workers = Array.from({ length: inFlight }, async (_, worker) => {
-    for (let i = 0; i < rounds; i++) await OPERATIONS[operation]!(registry, `key/${worker}`);
+    for (let i = 0; i < rounds; i++) {
+      const lags = lagMs > 0 && worker === 0 && i > 0;
+      if (lags) await new Promise<void>((resolve) => world.after(lagMs, resolve));
+      await OPERATIONS[operation]!(registry, `key/${worker}`);
+    }
     running -= 1;
   });
   await Promise.all([...workers, world.until('all calls end', () => running === 0)]);
@@ -92,6 +97,11 @@ for (const operation of Object.keys(OPERATIONS)) {
 }
 await cluster.world.run(5_000);
 await measure('idle second', IDLE_SECONDS, () => cluster.world.run(1_000 * IDLE_SECONDS));
+
+// Two of the callers send one batch, and the third follows within a disk write.
+const few = await startCluster();
+await run(few, 'put', 1, 20);
+await measure('put, one of three callers lags', 300, () => run(few, 'put', 3, 100, 0.1));
 
 // With the larger values the state exceeds 1 MiB, from where on snapshots are spaced by its size.
 for (const [name, bytes] of Object.entries({
