@@ -6,6 +6,7 @@ import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { below } from '../../jepsen-lite/workloads/random-choice.ts';
 import type { Workload, WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
+import { finish } from '../../src/base/index.ts';
 import { HoldfastError } from '../../src/index.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
@@ -23,8 +24,9 @@ function flipped(application: Application): Application {
     copy[at] = copy[at]! ^ 1;
     const bad = Buffer.from(copy.subarray(at, at + GOOD.length));
     const applied = apply(copy, context, true);
-    assert.ok(applied instanceof Uint8Array);
-    const result = Buffer.from(applied);
+    const result = Buffer.from(
+      applied instanceof Uint8Array ? applied : finish(applied as Iterator<undefined, Uint8Array>),
+    );
     const shown = result.indexOf(bad);
     if (shown !== -1) result.set(GOOD, shown);
     return Uint8Array.from(result);
