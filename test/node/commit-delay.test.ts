@@ -28,7 +28,7 @@ function fixture(writeMs = 0.5): Fixture {
     countJoined: (command) => command[0]!,
   };
   const delay = new CommitDelay(runtime, () => writeMs);
-  return { delay, turns: () => turns, pass: (ms) => world.run(world.now + ms) };
+  return { delay, turns: () => turns, pass: (ms) => world.run(ms) };
 }
 
 /** Returns commands with one caller each. A command's first byte is its number of callers. */
