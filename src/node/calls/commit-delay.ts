@@ -70,7 +70,7 @@ export class CommitDelay {
     if (this.#since !== undefined) return this.#keepsWaiting(now - this.#since);
     if (this.#toSkip > 0) {
       this.#toSkip--;
-      // Callers that leave meanwhile would make the next delay a wasted one.
+      // Await nobody. Callers that leave meanwhile would also make the next delay a wasted one.
       this.#awaited = 0;
     }
     if (this.#hasGathered()) return false;
