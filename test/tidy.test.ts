@@ -16,8 +16,8 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/raft': ['src/base'],
   'src/registry/schema': ['src/base'],
   'src/registry': ['src/base', 'src/registry/schema'],
-  'src/machine/state': ['src/base', 'src/system'],
-  'src/jobs': ['src/base', 'src/registry', 'src/machine/state'],
+  'src/machine-state': ['src/base', 'src/system'],
+  'src/jobs': ['src/base', 'src/registry', 'src/machine-state'],
   'src/wire': ['src/base', 'src/system'],
   'src/connections': ['src/base', 'src/system', 'src/metrics', 'src/wire'],
   'src/log-store': ['src/base', 'src/system', 'src/raft'],
@@ -95,7 +95,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/system',
     'src/node',
     'src/registry',
-    'src/machine/state',
+    'src/machine-state',
     'src/client',
     'src/embed',
   ],
@@ -153,7 +153,6 @@ function moduleOf(path: string): string {
   const parts = path.split('/');
   if (path.startsWith('src/') || path.startsWith('adapters/')) {
     if (path.startsWith('src/registry/schema/')) return 'src/registry/schema';
-    if (path.startsWith('src/machine/state/')) return 'src/machine/state';
     if (path.startsWith('src/gateways/')) return parts.slice(0, 3).join('/');
     // A file directly in `src` belongs to the module `src`.
     return parts.slice(0, parts.length === 2 ? 1 : 2).join('/');
@@ -261,8 +260,9 @@ test('no files outside the tests import each other in a circle, types included',
   assert.deepEqual(circlesIn(graph), []);
 });
 
-test('no folders of a large module import each other in a circle', () => {
+test('no folders of src or of a large module import each other in a circle', () => {
   for (const module of [
+    'src',
     'src/client',
     'src/registry',
     'src/node',

@@ -8,7 +8,7 @@ export const WITHOUT_DIGEST = '?without-digest';
 
 /** By file, patterns for the start of the functions that are stubbed out. */
 const STUBS: Readonly<Record<string, RegExp>> = {
-  '/src/machine/state/digest.js':
+  '/src/machine-state/digest.js':
     /^export function (addChange|countEntry|resetDigest|mix|hashOf\w+)\(.*\{$/gm,
   '/src/registry/commands/machines.js': /^export function noteDigest\(.*\{$/gm,
 };

@@ -1,8 +1,8 @@
 /** Decodes the bytes of a snapshot or a result, so that they can be compared field by field. */
 import { CommandKind } from '../../src/machine/messages.ts';
-import { readSnapshot, type SnapshotTarget } from '../../src/machine/state/snapshot.ts';
-import type { SortedKey } from '../../src/machine/state/sorted-key.ts';
-import { Table } from '../../src/machine/state/table.ts';
+import { readSnapshot, type SnapshotTarget } from '../../src/machine-state/snapshot.ts';
+import type { SortedKey } from '../../src/machine-state/sorted-key.ts';
+import { Table } from '../../src/machine-state/table.ts';
 
 /**
  * Larger snapshots and results are compared as bytes, since decoding takes several times the

@@ -11,7 +11,7 @@ import type { HostedObserver } from '../explain/hosted-log.ts';
 const MAX_NAMED = 5;
 const MAX_ERROR_CHARS = 200;
 /** Matches stack frames of Holdfast itself, which do not help to locate the user's bug. */
-const OWN_FRAME = /[/\\](src[/\\](machine|registry)|bundle)[/\\]/;
+const OWN_FRAME = /[/\\](src[/\\](machine|machine-state|registry)|bundle)[/\\]/;
 
 export class MachineWarnings {
   readonly #harmless: readonly string[];

@@ -2,7 +2,7 @@
  * Validates the parts of commands and queries, which any client may have written. The messages are
  * replicated results, so none comes from JavaScript's own errors.
  */
-import { checkJsonLimits } from '../machine/state/json-limits.ts';
+import { checkJsonLimits } from '../machine-state/json-limits.ts';
 import { JOB_LIMITS, LAST_DATE, QUEUE_NAME, RejectedCall } from '../registry/index.ts';
 import type { JobPolicy, JobRule, RegistryError } from '../registry/index.ts';
 

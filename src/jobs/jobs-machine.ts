@@ -1,7 +1,7 @@
 /** Connects the rules of jobs to the registry, which commits, measures and saves their state. */
 import type { StateEntry } from '../base/index.ts';
-import { State, type StateReader } from '../machine/state/state.ts';
-import { resetSources } from '../machine/state/strings.ts';
+import { State, type StateReader } from '../machine-state/state.ts';
+import { resetSources } from '../machine-state/strings.ts';
 import type { HostedJobs, JobsCall, MachineReader, QueueDetails } from '../registry/index.ts';
 import type { QueuePermission, VoterView } from '../registry/index.ts';
 import { execute } from './commands.ts';

@@ -1,6 +1,6 @@
 /** The replicated state of jobs. Its shape is a stored format: a change needs a level. */
-import { SortedMap } from '../machine/state/sorted-map.ts';
-import { StateMap } from '../machine/state/state-map.ts';
+import { SortedMap } from '../machine-state/sorted-map.ts';
+import { StateMap } from '../machine-state/state-map.ts';
 import type { JobPolicy, JobRule, VoterView, WorkerIdentity } from '../registry/index.ts';
 
 /** The parts of a queue, in the order of `index`. `lost` has waiting jobs that lost a run. */

@@ -8,9 +8,9 @@ import {
   type CallCount,
   type EffectFailure,
 } from './effects/effect.ts';
-import { checkJsonLimits, MAX_VALUE_DEPTH } from './state/json-limits.ts';
+import { checkJsonLimits, MAX_VALUE_DEPTH } from '../machine-state/json-limits.ts';
 import { decodeMessage, checkIsJson, type CommandCodec } from './messages.ts';
-import { MAX_DEPTH } from './state/json.ts';
+import { MAX_DEPTH } from '../machine-state/json.ts';
 
 export class CommandDecoder<C> {
   readonly #codec: CommandCodec<C> | undefined;

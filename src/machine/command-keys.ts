@@ -10,10 +10,17 @@ import {
 } from '../client/values/records.ts';
 import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/index.ts';
 import type { ByteString, FencingToken, MachineCall } from '../registry/index.ts';
-import { checkJsonLimits, MAX_VALUE_DEPTH } from './state/json-limits.ts';
+import { checkJsonLimits, MAX_VALUE_DEPTH } from '../machine-state/json-limits.ts';
 import type { OpenCommand } from './open-command.ts';
-import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText, mix } from './state/digest.ts';
-import { noteSource } from './state/strings.ts';
+import {
+  addChange,
+  Change,
+  hashOfBytes,
+  hashOfNumber,
+  hashOfText,
+  mix,
+} from '../machine-state/digest.ts';
+import { noteSource } from '../machine-state/strings.ts';
 
 /** Options of `put` within `apply`. */
 export interface CommandPutOptions {

@@ -6,7 +6,14 @@ import { LAST_DATE, scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
 import { scheduleRule, type ScheduleOptions } from '../client/schedules/schedules.ts';
-import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText, isNet } from './state/digest.ts';
+import {
+  addChange,
+  Change,
+  hashOfBytes,
+  hashOfNumber,
+  hashOfText,
+  isNet,
+} from '../machine-state/digest.ts';
 
 /** Emits an event, optionally under a topic. A watch can follow a single topic. */
 export interface Emit<Event> {

@@ -35,11 +35,18 @@ import { OpenCommand } from './open-command.ts';
 import type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
 import { randomOf, type Random } from './random.ts';
 import { nextRun } from '../client/schedules/schedules.ts';
-import { addChange, Change, currentDigest, isNet, mixValue, resetDigest } from './state/digest.ts';
-import { lastHash } from './state/json.ts';
-import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';
-import { State, type StateReader } from './state/state.ts';
-import { resetSources } from './state/strings.ts';
+import {
+  addChange,
+  Change,
+  currentDigest,
+  isNet,
+  mixValue,
+  resetDigest,
+} from '../machine-state/digest.ts';
+import { lastHash } from '../machine-state/json.ts';
+import { keepDecoded, QUERY_KEPT_BYTES } from '../machine-state/off-heap.ts';
+import { State, type StateReader } from '../machine-state/state.ts';
+import { resetSources } from '../machine-state/strings.ts';
 
 /** The version to assume if the definition or the context has none. */
 const FIRST_VERSION = 1;

@@ -14,9 +14,9 @@ export type { CommandContext, StateMachineOptions, StateOf } from './options.ts'
 export type { Random } from './random.ts';
 export { checkSchedule, type ScheduleOptions } from '../client/schedules/schedules.ts';
 export { ofType, type StandardSchema } from './schema.ts';
-export type { SortedKey } from './state/sorted-key.ts';
-export { SortedMap, type KeyStart, type SortedRange } from './state/sorted-map.ts';
-export { StateMap, type Immutable } from './state/state-map.ts';
-export type { StateKey } from './state/table.ts';
+export type { SortedKey } from '../machine-state/sorted-key.ts';
+export { SortedMap, type KeyStart, type SortedRange } from '../machine-state/sorted-map.ts';
+export { StateMap, type Immutable } from '../machine-state/state-map.ts';
+export type { StateKey } from '../machine-state/table.ts';
 export type { Committed, Reading, TypedMachine } from './typed-machine.ts';
 export type { MachineHost, QueryArguments, TypedNode } from './typed-node.ts';

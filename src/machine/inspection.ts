@@ -13,7 +13,7 @@ import { listedEffect } from './effects/pending.ts';
 import { QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
 import { pageOf } from './pages.ts';
-import { mapIn, type State } from './state/state.ts';
+import { mapIn, type State } from '../machine-state/state.ts';
 
 /** The longest JSON of a property's value that the overview of a state includes. */
 const MAX_SHOWN_BYTES = 1024;

@@ -3,8 +3,8 @@ import { HoldfastError, isBytes, messageOf } from '../base/index.ts';
 import { decodeMessage, encodeMessage, type CommandCodec } from '../client/machines/messages.ts';
 import { CommandKind } from '../registry/index.ts';
 import { unawaited } from '../system/index.ts';
-import { checkJsonLimits } from './state/json-limits.ts';
-import { checkJson, MAX_DEPTH } from './state/json.ts';
+import { checkJsonLimits } from '../machine-state/json-limits.ts';
+import { checkJson, MAX_DEPTH } from '../machine-state/json.ts';
 
 export * from '../client/machines/messages.ts';
 export { CommandKind, QueryKind } from '../registry/index.ts';

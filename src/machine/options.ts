@@ -8,10 +8,10 @@ import type { CommandCodec } from './messages.ts';
 import type { Random } from './random.ts';
 import type { ScheduleOptions } from '../client/schedules/schedules.ts';
 import type { StandardSchema } from './schema.ts';
-import type { SortedKey } from './state/sorted-key.ts';
-import type { SortedMap } from './state/sorted-map.ts';
-import type { Immutable, StateMap } from './state/state-map.ts';
-import type { StateKey } from './state/table.ts';
+import type { SortedKey } from '../machine-state/sorted-key.ts';
+import type { SortedMap } from '../machine-state/sorted-map.ts';
+import type { Immutable, StateMap } from '../machine-state/state-map.ts';
+import type { StateKey } from '../machine-state/table.ts';
 
 /**
  * The context that `apply` gets with the state and the command. It is the same on every replica.

@@ -8,10 +8,10 @@
  */
 import { HoldfastError, MIB } from '../base/index.ts';
 import type { Page } from '../client/machines/inspection.ts';
-import { checkJsonLimits } from './state/json-limits.ts';
-import { checkKey, compareKeys, keySize, type SortedKey } from './state/sorted-key.ts';
-import type { SortedTable } from './state/sorted-table.ts';
-import { Table, type StateKey } from './state/table.ts';
+import { checkJsonLimits } from '../machine-state/json-limits.ts';
+import { checkKey, compareKeys, keySize, type SortedKey } from '../machine-state/sorted-key.ts';
+import type { SortedTable } from '../machine-state/sorted-table.ts';
+import { Table, type StateKey } from '../machine-state/table.ts';
 
 const MAX_ITEMS = 1_000;
 /** The size limit of a page. The item that reaches the limit is still included. */

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { levelFor, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
-import { hashOfText } from '../../src/machine/state/digest.ts';
+import { hashOfText } from '../../src/machine-state/digest.ts';
 import { MachineDigests } from '../../src/registry/machine-digests.ts';
 import { rejected, resultOf, Rig } from '../registry/rig.ts';
 import { digestsOf } from './support/calendar.ts';

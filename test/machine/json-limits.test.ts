@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { codecs } from '../../src/client/index.ts';
 import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { defineStateMachine, type CommandCodec } from '../../src/machine/index.ts';
-import { checkJsonLimits, MAX_JSON_PARTS } from '../../src/machine/state/json-limits.ts';
+import { checkJsonLimits, MAX_JSON_PARTS } from '../../src/machine-state/json-limits.ts';
 import { decodeQueryResponse } from '../../src/machine/messages.ts';
 import type { HostedMachine, MachineCommand } from '../../src/registry/index.ts';
 import { responseOf, rejected, resultOf, Rig } from '../registry/rig.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { PendingEffect } from '../../src/machine/index.ts';
 import { decodeQueryResponse, encodeMessage, QueryKind } from '../../src/machine/messages.ts';
-import { heapGauge } from '../../src/machine/state/heap-gauge.ts';
+import { heapGauge } from '../../src/machine-state/heap-gauge.ts';
 import type { HostedMachine } from '../../src/registry/index.ts';
 import { restored, run, stepMachine, type Step } from './support/steps.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SortedMap, StateMap } from '../../src/index.ts';
 import { pageOf } from '../../src/machine/pages.ts';
-import { sortedTableOf } from '../../src/machine/state/sorted-map.ts';
-import { tableOf } from '../../src/machine/state/state-map.ts';
+import { sortedTableOf } from '../../src/machine-state/sorted-map.ts';
+import { tableOf } from '../../src/machine-state/state-map.ts';
 
 const upTo = (count: number, from = 0): number[] =>
   Array.from({ length: count - from }, (_, i) => from + i);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Caller } from '../../registry/index.ts';
-import { OffHeapValue } from '../state/off-heap.ts';
+import { OffHeapValue } from '../../machine-state/off-heap.ts';
 
 /** A side effect that a command requested, and that is not acknowledged yet. */
 export interface PendingEffect<E> {

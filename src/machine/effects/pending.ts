@@ -1,8 +1,8 @@
 /** Reads the unacknowledged effects from their table. */
 import { MIB } from '../../base/index.ts';
-import { checkJson, lastSize } from '../state/json.ts';
-import type { EffectTables } from '../state/state.ts';
-import type { CapturedPage } from '../state/table.ts';
+import { checkJson, lastSize } from '../../machine-state/json.ts';
+import type { EffectTables } from '../../machine-state/state.ts';
+import type { CapturedPage } from '../../machine-state/table.ts';
 import { pendingEffect, type EffectNote, type ListedEffect, type PendingEffect } from './effect.ts';
 
 /** The most pending effects that a query returns, whatever limit it asks for. */

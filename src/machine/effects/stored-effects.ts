@@ -2,9 +2,9 @@
 import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import type { MachineCall, TimerRecord } from '../../registry/index.ts';
 import { decodeQueryResponse } from '../messages.ts';
-import { addChange, Change, countEntry } from '../state/digest.ts';
-import { lastHash, lastSize, notJsonError, sealed } from '../state/json.ts';
-import type { EffectTables } from '../state/state.ts';
+import { addChange, Change, countEntry } from '../../machine-state/digest.ts';
+import { lastHash, lastSize, notJsonError, sealed } from '../../machine-state/json.ts';
+import type { EffectTables } from '../../machine-state/state.ts';
 import {
   effectId,
   pendingEffect,

@@ -10,10 +10,10 @@ import { callGuarded } from '../../system/index.ts';
 const LOG_AGAIN_MS = 1_000;
 const MAX_STACK_CHARS = 1_000;
 /**
- * Matches stack frames in Holdfast's own `src/machine/state`, which do not help to locate the
+ * Matches stack frames in Holdfast's own `src/machine-state`, which do not help to locate the
  * user's bug.
  */
-const OWN_FRAME = /[/\\]src[/\\]machine[/\\]state[/\\]/;
+const OWN_FRAME = /[/\\]src[/\\]machine-state[/\\]/;
 
 interface Logged {
   readonly atMs: number;

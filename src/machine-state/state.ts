@@ -1,4 +1,4 @@
-import { HoldfastError, messageOf, type StateEntry } from '../../base/index.ts';
+import { HoldfastError, messageOf, type StateEntry } from '../base/index.ts';
 import { addChange, Change, countEntry, hashOfText } from './digest.ts';
 import { entriesIn } from './entries.ts';
 import { firstState, type Fields } from './initial-state.ts';

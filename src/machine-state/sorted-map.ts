@@ -1,4 +1,4 @@
-import { optionNames, checkKnownOptions } from '../../base/index.ts';
+import { optionNames, checkKnownOptions } from '../base/index.ts';
 import { addChange, Change, hashOfKey, isNet } from './digest.ts';
 import { lastHash, lastSize, notJsonError, sealed } from './json.ts';
 import {

@@ -4,7 +4,7 @@
  * its thread. From cluster level 4 these limits decide which commands are rejected. All replicas
  * must agree on that, so changing a limit requires a new level.
  */
-import { endOfJsonString, HoldfastError } from '../../base/index.ts';
+import { endOfJsonString, HoldfastError } from '../base/index.ts';
 
 /**
  * Maximum nesting depth of JSON in a registry key that `apply` reads, and in a command with a JSON

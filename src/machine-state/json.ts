@@ -1,5 +1,5 @@
 /** Validates and freezes JSON values, so that all replicas store identical values. */
-import { messageOf, MIB } from '../../base/index.ts';
+import { messageOf, MIB } from '../base/index.ts';
 import { hashOfNumber, hashOfText, isNet, mix } from './digest.ts';
 import { compactString } from './strings.ts';
 

@@ -1,5 +1,5 @@
 /** Validates what the user's `state` function returns. */
-import { HoldfastError, isPromise } from '../../base/index.ts';
+import { HoldfastError, isPromise } from '../base/index.ts';
 import { isPlain } from './json.ts';
 import { SortedMap } from './sorted-map.ts';
 import { StateMap } from './state-map.ts';

@@ -1,6 +1,6 @@
 /** Decides whether this process's heap is so full that further long values are stored off-heap. */
-import { KIB } from '../../base/index.ts';
-import { processMemory, usedHeapBytes } from '../../system/index.ts';
+import { KIB } from '../base/index.ts';
+import { processMemory, usedHeapBytes } from '../system/index.ts';
 
 /**
  * The heap counts as full above this fraction of its limit. A state within its memory budget takes

@@ -1,5 +1,5 @@
 /** Lists the state as individual entries, for comparing replicas. */
-import type { StateEntry } from '../../base/index.ts';
+import type { StateEntry } from '../base/index.ts';
 import { jsonOf } from './off-heap.ts';
 import type { CapturedState } from './snapshot.ts';
 

@@ -14,7 +14,7 @@
  * A snapshot with entries of a SortedMap has version 2, which release 0.2.0 rejects. One with
  * effect notes has version 3, and is written from level 4 on.
  */
-import { HoldfastError, NewerFormatError, REPLACE_STORE } from '../../base/index.ts';
+import { HoldfastError, NewerFormatError, REPLACE_STORE } from '../base/index.ts';
 import { lastSize, sealedJson } from './json.ts';
 import { keySize, type SortedKey } from './sorted-key.ts';
 import { plainKeySize, type CapturedPage, type Table } from './table.ts';

@@ -4,7 +4,7 @@
  * running out of memory. Each process decides based on its own heap, and `apply` sees no
  * difference.
  */
-import { MIB } from '../../base/index.ts';
+import { MIB } from '../base/index.ts';
 import { heapGauge } from './heap-gauge.ts';
 import { noteSource } from './strings.ts';
 
