@@ -48,6 +48,21 @@ const RELEASED = {
     'leaseIdSpace',
     'compactionTakeover',
   ],
+  5: [
+    'fences',
+    'entryDelays',
+    'readersCompare',
+    'persistGrowth',
+    'orderedWrites',
+    'migrationSteps',
+    'timerEffectIds',
+    'freshSnapshots',
+    'netDigests',
+    'checkedSchedules',
+    'jobs',
+    'scheduleOverlap',
+    'countedCalls',
+  ],
 };
 
 test('a released level keeps its features', () => {

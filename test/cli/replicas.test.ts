@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { ClusterView } from '../../src/gateways/http/page/data.ts';
 import { defineStateMachine } from '../../src/index.ts';
 import { freeAddresses, until } from '../embed/support/cluster.ts';
@@ -58,7 +59,7 @@ async function commandsAtSpare(service: Service): Promise<void> {
     await printed('get', 'k', '--discover', service.discover().join(',')),
     await at('get', 'k'),
   );
-  assert.match(await at('level'), /at level 5/);
+  assert.match(await at('level'), new RegExp(`at level ${NEWEST_LEVEL}`));
   assert.match(await at('machine', 'list'), /idle/);
   await at('verify');
   await at('snapshot', 'save', join(folder, 'backup'));

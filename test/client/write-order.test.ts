@@ -1,6 +1,7 @@
 /** The writes of one client take effect in the order of their calls. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { op, type HoldfastError } from '../../src/client/index.ts';
 import { BARE_HEADER, encodeCommand, type Revision } from '../../src/registry/schema/index.ts';
 import type { Fate } from './support/fake-cluster.ts';
@@ -322,5 +323,5 @@ test('[API-970] a client that has lost its connection still knows the level', as
   await time.until(link.call({ ...call, request: { type: 'status' } }));
   for (const node of cluster.nodes.values()) node.goDown();
   await time.advance(100);
-  assert.equal(link.level, 5);
+  assert.equal(link.level, NEWEST_LEVEL);
 });
