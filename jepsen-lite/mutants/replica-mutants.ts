@@ -80,6 +80,13 @@ const bugs: readonly Mutant[] = [
     replacement: '=== undefined',
   },
   {
+    id: 'drain-cut-off',
+    breaks: 'a replica that was replaced ends while its service drains',
+    file: REPLICA,
+    text: 'if (isRemoved && !this.#isDraining)',
+    replacement: 'if (isRemoved)',
+  },
+  {
     id: 'ready-early',
     breaks: 'a replica is ready before the members hold the data',
     file: AUTOPILOT,

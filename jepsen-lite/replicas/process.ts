@@ -4,6 +4,7 @@
 import { ancestorsOfRestored, HoldfastError, RELEASE } from '../../src/base/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
+import { NodeStop } from '../../src/embed/node-stop.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { StoreEdit } from '../../src/replica/contract.ts';
 import { IdleStore, writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
@@ -23,6 +24,8 @@ import { StoreView } from './store-view.ts';
 
 /** The default of the option `handOver`. */
 export const HAND_OVER_MS = 20_000;
+/** The option `drainTimeout`. */
+const SERVICE_DRAIN_MS = 10_000;
 
 export class ReplicaProcess implements SimulatedReplica {
   readonly setup: ProcessSetup;
@@ -40,6 +43,7 @@ export class ReplicaProcess implements SimulatedReplica {
   readonly #idle: IdleStore;
   readonly #exited: (why: unknown) => void;
   #replica: Replica | undefined = undefined;
+  #stopper: NodeStop | undefined = undefined;
   /** The deadline for handing over after SIGTERM, on the process's own clock. */
   #leavesAtMs = Infinity;
 
@@ -93,12 +97,25 @@ export class ReplicaProcess implements SimulatedReplica {
     return response;
   }
 
+  /** Follows the plan of a stop. In half of the processes a service drains first. */
   terminate(): void {
+    const { incarnation } = this;
+    const { dice, world } = this.#fleet;
+    const drainMs = dice.random() < 0.5 ? dice.magnitude(1, SERVICE_DRAIN_MS) : 0;
     this.isLeaving = true;
-    this.incarnation.run(() => {
-      if (this.#replica === undefined) this.kill(false);
-      this.#leavesAtMs = Math.min(this.#leavesAtMs, this.incarnation.now() + HAND_OVER_MS);
-      this.#replica?.leave(HAND_OVER_MS);
+    incarnation.run(() => {
+      const stopper = this.#stopper;
+      if (stopper === undefined) return this.kill(false);
+      this.#leavesAtMs = Math.min(this.#leavesAtMs, incarnation.now() + HAND_OVER_MS);
+      const stop = (): void => {
+        world.wakeFully();
+        void stopper.stop();
+      };
+      if (drainMs === 0) return stop();
+      this.#fleet.met('serviceDrained');
+      world.wakeFully();
+      stopper.prepare(stopper.planAtSignal(SERVICE_DRAIN_MS));
+      incarnation.setTimer(drainMs, stop);
     });
   }
 
@@ -150,10 +167,16 @@ export class ReplicaProcess implements SimulatedReplica {
       },
     );
     this.#replica = replica;
+    const stopper = (this.#stopper = stopperOf(replica, incarnation));
     this.#listen();
     replica.start();
     replica.ready.then(() => this.#becameReady(), ignore);
     const why = await replica.ended;
+    if (why === undefined && !incarnation.over && !stopper.isClosing) {
+      fleet.violations.report('stops-in-order', `${this.id} ends while its service drains`, [
+        this.id,
+      ]);
+    }
     const isEarly = why === undefined && !incarnation.over && incarnation.now() < this.#leavesAtMs;
     if (isEarly) fleet.safety.givesUp(this, 'ended');
     return why;
@@ -260,4 +283,24 @@ export class ReplicaProcess implements SimulatedReplica {
       failed,
     });
   }
+}
+
+/** The steps of a replica whose program has no jobs and no effects. */
+function stopperOf(replica: Replica, process: SimulatedProcess): NodeStop {
+  return new NodeStop(
+    { handOverMs: HAND_OVER_MS, stopTimeoutMs: undefined },
+    {
+      now: () => process.now(),
+      program: {
+        client: () => undefined,
+        effects: { stop: () => undefined },
+        leaderships: { end: ignore },
+      },
+      announceLeaving: (forMs) => replica.announceLeaving(forMs),
+      leave: async ({ handOverMs }) => {
+        replica.leave(handOverMs);
+        await replica.ended;
+      },
+    },
+  );
 }

@@ -1,5 +1,5 @@
 /** A simulated run of identical replicas, which an orchestrator changes under faults. */
-import { messageOf, unreachable } from '../../src/base/index.ts';
+import { messageOf, unreachable, handOverLateMs } from '../../src/base/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { Violation } from '../simulation/run-record.ts';
 import { Clients } from './clients.ts';
@@ -24,7 +24,7 @@ const IDLE_MS = 65_000;
 /** The survivor of two serves again within this time. */
 const HEAL_MS = 60_000;
 /** The longest copy that fits the time of a hand-over, which settles for one copy after 75%. */
-const FITTING_FILL_MS = 0.75 * HAND_OVER_MS;
+const FITTING_FILL_MS = handOverLateMs(HAND_OVER_MS);
 
 export interface ReplicaRunOptions {
   readonly seed: number;

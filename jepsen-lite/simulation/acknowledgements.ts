@@ -85,7 +85,7 @@ export class Acknowledgements {
       transfer: (to, options) => node.transfer(to, options),
       suspendCampaigns: (reason) => node.suspendCampaigns(reason),
       saveSnapshot: () => node.saveSnapshot(),
-      saveForRestart: () => node.saveForRestart(),
+      saveForRestart: (signal, leftMs) => node.saveForRestart(signal, leftMs),
       compareStates: (options) => node.compareStates(options),
       status: () => node.status(),
       metrics: () => node.metrics(),

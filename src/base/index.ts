@@ -47,6 +47,7 @@ export * from './replica-status.ts';
 export * from './setting-table.ts';
 export * from './slow-link.ts';
 export type * from './state-entries.ts';
+export * from './stop-plan.ts';
 export * from './unicode.ts';
 export * from './units.ts';
 export * from './unreachable.ts';

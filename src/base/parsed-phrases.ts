@@ -23,3 +23,13 @@ export function peerAt(id: string, address: string): string {
 export function isAboutClosedPeer(line: string): boolean {
   return /peer '[^']+' .*ECONN(?:REFUSED|RESET)/.test(line);
 }
+
+/** Says how many voters a stopping node leaves behind. */
+export function votersRemain(count: number, all: number): string {
+  return `${count} of ${all} voters remain`;
+}
+
+/** Whether a log line is about the connection to a peer, or about the quorum after a stop. */
+export function isAboutStoppedPeers(line: string): boolean {
+  return /peer '[^']+' at |\d+ of \d+ voters remain/.test(line);
+}

@@ -1,8 +1,7 @@
 /**
  * The base class of replicas and of nodes in a Worker: the program reaches both through a client.
  */
-import { SharedCall } from '../base/index.ts';
-import type { HoldfastError } from '../base/index.ts';
+import type { HoldfastError, StopPlan, StopSettings } from '../base/index.ts';
 import type { NodeBoundClient } from '../client/connect.ts';
 import type { BackupOptions, CallOptions, HoldfastClient, MemberStatus } from '../client/index.ts';
 import type { NewMember, Registry, Verification, VerifyOptions } from '../client/index.ts';
@@ -14,7 +13,8 @@ import { membersOf } from '../server/index.ts';
 import type { CertificateTexts } from '../transport/index.ts';
 import type { WaitOptions } from './embedded-node.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
-import { drainMs, type LocalDefinition, type LocalMachines } from './local-machines.ts';
+import type { LocalDefinition, LocalMachines } from './local-machines.ts';
+import { NodeStop } from './node-stop.ts';
 import type { HoldfastNode, StopOptions } from './registry-node.ts';
 import { handOverMs } from './replica/options.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
@@ -34,29 +34,34 @@ interface ClientNodeParts {
   readonly address: string;
   readonly leaderships: Leaderships;
   readonly machines: LocalMachines;
-  /** The default for the option `handOver` of `stop`. */
-  readonly handOverMs: number;
-  /** Set only for a node with fixed peers. */
-  readonly stopTimeoutMs?: number;
+  readonly stop: StopSettings;
 }
 
 export abstract class ClientNode implements HoldfastNode {
   readonly id: string;
   readonly address: string;
+  readonly stopper: NodeStop;
   abstract readonly stopped: Promise<HoldfastError | undefined>;
   abstract readonly certificateExpiresAt: number | undefined;
   abstract logLevel: LogLevel;
   /** The client that reaches the cluster. It is set before `Holdfast.start` returns this node. */
   protected client!: NodeClient;
   readonly #parts: ClientNodeParts;
-  readonly #finishing = new SharedCall();
-  /** When the hand-over ends. The orchestrator's grace period runs from the first request. */
-  #untilMs = Infinity;
 
   constructor(parts: ClientNodeParts) {
     this.id = parts.id;
     this.address = parts.address;
     this.#parts = parts;
+    const { environment, machines: effects, leaderships } = parts;
+    this.stopper = new NodeStop(parts.stop, {
+      now: () => environment.client.now(),
+      program: { client: () => this.client, effects, leaderships },
+      announceLeaving: (forMs) => this.announceLeaving(forMs),
+      leave: async (plan) => {
+        this.leave(plan);
+        await this.stopped;
+      },
+    });
   }
 
   abstract status(): NodeStatus;
@@ -66,7 +71,7 @@ export abstract class ClientNode implements HoldfastNode {
   abstract saveSnapshot(): Promise<number>;
   abstract renewCertificates(tls: CertificateTexts): void;
   /** Stops the node itself, after which `stopped` resolves. */
-  protected abstract leave(handOverMs: number): void;
+  protected abstract leave(plan: StopPlan): void;
   /** Asks the cluster to replace a replica, which keeps running until `leave`. */
   abstract announceLeaving(handOverMs: number): void;
 
@@ -140,44 +145,11 @@ export abstract class ClientNode implements HoldfastNode {
 
   async stop(options?: StopOptions): Promise<void> {
     const given = options?.handOver;
-    const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
-    const jobs = (this.client as NodeClient | undefined)?.jobs;
-    if (given !== undefined) jobs?.worker.abortIn(forMs);
-    const drained = jobs?.stop();
-    // Jobs drain beside the hand-over: one after the other, they would outlast the grace period.
-    if (jobs?.worker.isRunning === true) await Promise.all([drained, this.beginHandOver(forMs)]);
-    await this.finish(undefined, this.#beginStop(forMs));
-    this.leave(this.#leftMs);
-    await this.stopped;
-  }
-
-  /** Starts or shortens the time for the hand-over, and returns how much of it effects may use. */
-  #beginStop(forMs: number): number {
-    const { environment, stopTimeoutMs } = this.#parts;
-    this.#untilMs = Math.min(this.#untilMs, environment.client.now() + forMs);
-    return drainMs(forMs, stopTimeoutMs);
-  }
-
-  get #leftMs(): number {
-    return Math.max(0, Math.ceil(this.#untilMs - this.#parts.environment.client.now()));
+    await this.stopper.stop(given === undefined ? undefined : handOverMs(given));
   }
 
   onShutdown(drain: Drain): void {
     addDrain(this, drain);
-  }
-
-  /**
-   * Begins the hand-over of a replica, and keeps its client working until `stop`. The time from now
-   * on counts towards `handOver`.
-   */
-  async beginHandOver(forMs: number = this.#parts.handOverMs): Promise<void> {
-    const { machines, leaderships } = this.#parts;
-    if (forMs === 0) return;
-    // The hand-over moves the leadership, which would abort the running effects.
-    await machines.stop(this.#beginStop(forMs));
-    leaderships.end();
-    const leftMs = this.#leftMs;
-    if (leftMs > 0 && !this.isFinishing) this.announceLeaving(leftMs);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -206,22 +178,13 @@ export abstract class ClientNode implements HoldfastNode {
     return client;
   }
 
-  protected get isFinishing(): boolean {
-    return this.#finishing.hasBegun;
-  }
-
   /**
-   * Waits for running effects, and closes the client, which releases its locks.
+   * Ends the program's work after the node has ended.
    * @param failure the error that stopped the node. The program has not asked to release anything
    * then, so its locks are left to expire, and their lock-delays follow.
    */
-  protected finish(failure?: HoldfastError, forMs = 0): Promise<void> {
+  protected ended(failure: HoldfastError | undefined): Promise<void> {
     if (failure !== undefined) (this.client as NodeClient | undefined)?.nodeFailed(failure.message);
-    const effects = this.#parts.machines.stop(forMs);
-    return this.#finishing.run(async () => {
-      if (effects !== undefined) await effects;
-      this.#parts.leaderships.end();
-      await (this.client as NodeClient | undefined)?.close();
-    });
+    return this.stopper.ended();
   }
 }

@@ -21,6 +21,7 @@ import { processMetrics } from './process-metrics.ts';
 import { membersOf, type ServerOptions } from '../server/index.ts';
 import { provenTls, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
 import type { NodeLeadership, LeadershipOptions, Leaderships } from './leaderships.ts';
+import type { NodeStop } from './node-stop.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
 
 export interface WaitOptions {
@@ -135,6 +136,7 @@ export interface NodeContext {
 export abstract class NodeControls implements AsyncDisposable {
   readonly id: string;
   abstract readonly address: string;
+  abstract readonly stopper: NodeStop;
   readonly #current: () => RaftNode;
   readonly #leaderships: Leaderships;
   readonly #tls: RenewableTls | undefined;
@@ -225,7 +227,7 @@ export abstract class NodeControls implements AsyncDisposable {
   }
 
   stop(): Promise<void> {
-    this.#stopping ??= this.shutDown();
+    this.#stopping ??= this.stopper.stop();
     return this.#stopping;
   }
 
@@ -245,9 +247,6 @@ export abstract class NodeControls implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
-
-  /** Implements `stop`; called once. */
-  protected abstract shutDown(): Promise<void>;
 
   async #change(change: MembershipChange, options: WaitOptions | undefined): Promise<void> {
     await this.#node.changeMembership(change, callOptions(options));

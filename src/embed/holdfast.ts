@@ -1,4 +1,4 @@
-import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions, type StopSettings } from '../base/index.ts';
 import type { RegistryOptions } from '../client/index.ts';
 import { registrySettings } from '../client/values/settings.ts';
 import { memberTls } from './embedded-node.ts';
@@ -16,7 +16,8 @@ import {
 import { replicaTls, resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
 import { resolveShutdown, type ShutdownOptions } from './shutdown/options.ts';
-import { Participant, type StopTimes } from './shutdown/participant.ts';
+import type { Stoppable } from './node-stop.ts';
+import { Participant } from './shutdown/participant.ts';
 import { startWithShutdown } from './shutdown/process-shutdown.ts';
 import { serveNode } from './thread/serve-thread.ts';
 import { startThreadNode, type ThreadOptions } from './thread/start-thread.ts';
@@ -197,7 +198,7 @@ async function start(
 ): Promise<HoldfastNode | StateMachineNode> {
   const shutdown = resolveShutdown((options as typeof options | undefined)?.shutdown);
   if (shutdown === undefined) return startNode(options);
-  const participant = new Participant(shutdown, stopTimesOf(options), new NodeLogger(options));
+  const participant = new Participant(shutdown, stopSettingsOf(options), new NodeLogger(options));
   return startWithShutdown(participant, (signal) => {
     const given = options.signal === undefined ? [] : [options.signal];
     return startNode({ ...options, signal: AbortSignal.any([signal, ...given]) });
@@ -205,18 +206,18 @@ async function start(
 }
 
 /** Validates the options. Those of a node in a Worker are unknown until it has started. */
-function stopTimesOf(options: AnyOptions | ReplicaOptions | ThreadOptions): StopTimes {
+function stopSettingsOf(options: AnyOptions | ReplicaOptions | ThreadOptions): StopSettings {
   const what = 'Holdfast.start';
-  if (hasThread(options)) return { handOverMs: 0, stopTimeoutMs: undefined };
+  if (hasThread(options)) return { handOverMs: undefined, stopTimeoutMs: undefined };
   const { handOverMs, node } = isReplica(what, options)
     ? resolveDiscovery(options)
-    : { handOverMs: 0, node: resolveOptions(namedOptions(what, options)) };
+    : { handOverMs: undefined, node: resolveOptions(namedOptions(what, options)) };
   return { handOverMs, stopTimeoutMs: node.settings.stopTimeoutMs };
 }
 
 async function startNode(
   options: AnyOptions | ReplicaOptions | ThreadOptions,
-): Promise<HoldfastNode | StateMachineNode> {
+): Promise<(HoldfastNode | StateMachineNode) & Stoppable> {
   if (hasThread(options)) return startThreadNode(options);
   if (isReplica('Holdfast.start', options)) return startReplica(options);
   const named = namedOptions('Holdfast.start', options);

@@ -1,10 +1,10 @@
 /** Gives access to users' state machines in a node, for calls that only its process can serve. */
 import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, STOP_STEP_MS } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
 import type { NodeStatus } from '../node/index.ts';
-import { MAX_TIMER_MS, systemTimers, type TimerSource } from '../system/index.ts';
+import { MAX_TIMER_MS, type TimerSource } from '../system/index.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
 
 /**
@@ -73,18 +73,6 @@ export interface LocalDefinition<Calls> {
   readonly callsOn: (machine: RawMachine, local: LocalMachine) => Calls;
 }
 
-/** The shortest time that a stopping node gives to running work, such as effect handlers. */
-const MIN_DRAIN_MS = 2_000;
-/** The time after that for recording which work was cut off. */
-const RECORDING_MS = 500;
-/** The part of `stopTimeoutMs` that a node with fixed peers keeps for the rest of its stop. */
-const STOP_RESERVE_MS = 4_000;
-
-/** How long work may run on at a stop. A replica keeps a quarter of `handOver` for its role. */
-export function drainMs(handOverMs: number, stopTimeoutMs: number | undefined): number {
-  return stopTimeoutMs === undefined ? 0.75 * handOverMs : stopTimeoutMs - STOP_RESERVE_MS;
-}
-
 interface HostRegistry {
   machineOf(name: string): unknown;
   serves(name: string): boolean;
@@ -95,6 +83,7 @@ export class LocalMachines {
   readonly #registry: () => HostRegistry;
   readonly #leaderships: Leaderships;
   readonly #warn: (text: string) => void;
+  readonly #timers: TimerSource;
   readonly #thread: NodeThread | undefined;
   readonly #stopping = new AbortController();
   readonly #finishing = new Set<Finish>();
@@ -104,8 +93,10 @@ export class LocalMachines {
     registry: () => HostRegistry,
     leaderships: Leaderships,
     warn: (text: string) => void,
+    timers: TimerSource,
     thread?: NodeThread,
   ) {
+    this.#timers = timers;
     this.#thread = thread;
     this.#warn = warn;
     this.#registry = registry;
@@ -131,13 +122,14 @@ export class LocalMachines {
    * Returns undefined if there is no such work. A later call can shorten the wait.
    */
   stop(forMs: number): Promise<void> | undefined {
-    const boundedMs = Math.min(Math.max(forMs, MIN_DRAIN_MS), MAX_TIMER_MS - RECORDING_MS);
+    const boundedMs = Math.min(forMs, MAX_TIMER_MS - STOP_STEP_MS.recordEffects);
     const hasWork = this.#finishing.size > 0 && !this.#stopping.signal.aborted;
     return hasWork ? this.#finish(boundedMs) : undefined;
   }
 
   async #finish(forMs: number): Promise<void> {
-    const cancel = systemTimers.setTimer(forMs + RECORDING_MS, () => this.#stopping.abort());
+    const limitMs = forMs + STOP_STEP_MS.recordEffects;
+    const cancel = this.#timers.setTimer(limitMs, () => this.#stopping.abort());
     const finished = Promise.all(Array.from(this.#finishing, (finish) => finish(forMs)));
     await Promise.race([finished, once(this.#stopping.signal, 'abort')]);
     cancel();
@@ -157,7 +149,7 @@ export class LocalMachines {
         return this.#leaderships.terms.read({ signal: ends });
       },
       warn: (text) => this.#warn(`machine ${name}: ${text}`),
-      timers: systemTimers,
+      timers: this.#timers,
       thread: this.#thread,
       beforeStop: (finish) => {
         this.#finishing.add(finish);

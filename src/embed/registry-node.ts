@@ -1,4 +1,4 @@
-import type { HoldfastError, StateVerification } from '../base/index.ts';
+import type { HoldfastError, StateVerification, StopPlan } from '../base/index.ts';
 import {
   systemClientEnvironment,
   type BackupOptions,
@@ -24,10 +24,11 @@ import { diagnosticsOf } from './diagnostics.ts';
 import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
-import { defaultSettings, NodeLogger, type RaftNode } from '../node/index.ts';
+import { NodeLogger, type RaftNode } from '../node/index.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
-import { drainMs, LocalMachines, type LocalDefinition } from './local-machines.ts';
+import { LocalMachines, type LocalDefinition } from './local-machines.ts';
+import { NodeStop, type Stoppable } from './node-stop.ts';
 import { PageRegistries } from './page-registries.ts';
 import { processMetrics } from './process-metrics.ts';
 import {
@@ -39,7 +40,7 @@ import {
   type ServiceLimits,
 } from '../server/index.ts';
 import { resolveOptions } from '../server/lifecycle/server-options.ts';
-import { MAX_TIMER_MS } from '../system/index.ts';
+import { systemTimers } from '../system/index.ts';
 
 export interface StopOptions {
   /**
@@ -105,7 +106,7 @@ interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStartin
 }
 
 export interface ServedRegistry {
-  readonly node: HoldfastNode;
+  readonly node: HoldfastNode & Stoppable;
   readonly server: RunningServer;
   readonly view: HttpNode;
   /** Stops a removed node without a final snapshot: its store will not be read again. */
@@ -167,8 +168,8 @@ export async function serveRegistry(
   const openChannel: OpenChannel = (events) => server.service.openChannel(events);
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
-  const stopTimeoutMs = options.settings?.stopTimeoutMs ?? defaultSettings.stopTimeoutMs!;
-  const around = { leaderships, tls, log, connections, stopTimeoutMs };
+  const stopTimeoutMs = options.settings?.stopTimeoutMs;
+  const around = { leaderships, tls, log, connections, stopTimeoutMs, environment };
   const node = new RegistryNode(server, parts, around, etcd, ofReplica?.skipSnapshot);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
     metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
@@ -202,29 +203,33 @@ function diagnoseOf(
   });
 }
 
+interface RegistryContext extends NodeContext {
+  readonly stopTimeoutMs: number | undefined;
+  readonly environment: { now(): number };
+}
+
 class RegistryNode extends NodeControls implements HoldfastNode {
   readonly registry: Registry;
   readonly jobs: Jobs;
   readonly address: string;
   readonly stopped: Promise<HoldfastError | undefined>;
+  readonly stopper: NodeStop;
   readonly #server: RunningServer;
   readonly #parts: EmbeddedParts;
   readonly #machines: LocalMachines;
   readonly #etcd: EtcdApiServer | undefined;
   readonly #skipSnapshot: AbortSignal | undefined;
-  readonly #stopTimeoutMs: number;
 
   constructor(
     server: RunningServer,
     parts: EmbeddedParts,
-    around: NodeContext & { readonly stopTimeoutMs: number },
+    around: RegistryContext,
     etcd: EtcdApiServer | undefined,
     skipSnapshot: AbortSignal | undefined,
   ) {
     super(() => server.node, around);
     this.#etcd = etcd;
     this.#skipSnapshot = skipSnapshot;
-    this.#stopTimeoutMs = around.stopTimeoutMs;
     this.registry = parts.registry;
     this.jobs = parts.registry.jobs;
     this.address = server.address;
@@ -234,6 +239,19 @@ class RegistryNode extends NodeControls implements HoldfastNode {
       () => server.registry.view,
       around.leaderships,
       (text) => around.log.write('warn', text),
+      systemTimers,
+    );
+    this.stopper = new NodeStop(
+      { handOverMs: undefined, stopTimeoutMs: around.stopTimeoutMs },
+      {
+        now: () => around.environment.now(),
+        program: {
+          client: () => parts.registry,
+          effects: this.#machines,
+          leaderships: around.leaderships,
+        },
+        leave: (plan) => this.#leave(plan),
+      },
     );
     this.stopped = this.#closeRegistryWhenOver();
     void this.stopped.then(() => around.leaderships.end());
@@ -267,27 +285,12 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     return this.#parts.replicas.reinstall(id, options);
   }
 
-  /**
-   * Closes the node's own registry client before the server, so that its session ends while the
-   * cluster can still be reached.
-   */
-  protected async shutDown(): Promise<void> {
-    void this.jobs.stop();
-    const finishing = this.#machines.stop(drainMs(0, this.#stopTimeoutMs));
-    // Effects and the last snapshot share `stopTimeoutMs`.
-    const late =
-      finishing &&
-      AbortSignal.timeout(Math.ceil(Math.min(0.8 * this.#stopTimeoutMs, MAX_TIMER_MS)));
-    // Await only if needed: any `await` delays closing the registry, which would then accept calls
-    // made right after `stop`.
-    if (finishing !== undefined) await finishing;
-    this.leading.end();
-    await this.registry.close();
+  async #leave({ snapshotMs }: StopPlan): Promise<void> {
     // A sole node has no other node's state to get, so no command may follow its last snapshot.
     const { node, registry, service } = this.#server;
     const isAlone = Object.keys(node.members ?? {}).length === 1;
     if (isAlone && registry.machines.inForce.size > 0) service.stopAccepting();
-    await node.saveForRestart(this.#skipSnapshot ?? late);
+    await node.saveForRestart(this.#skipSnapshot, snapshotMs);
     await this.stopServing();
   }
 

@@ -1,5 +1,11 @@
 import { z } from 'zod';
-import { HoldfastError, isBytes, optionNames, type Consistency } from '../base/index.ts';
+import {
+  HoldfastError,
+  isBytes,
+  optionNames,
+  type Consistency,
+  type StopPlan,
+} from '../base/index.ts';
 import { onAbort } from '../system/index.ts';
 import {
   NodeControls,
@@ -25,6 +31,7 @@ import { guardedMachine } from './guarded-machine.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
 import { machineView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
+import { NodeStop, type Stoppable } from './node-stop.ts';
 import { describeIssues } from '../protocol/index.ts';
 import {
   resolveOptions,
@@ -96,7 +103,7 @@ export function checkMachine(machine: StateMachine): void {
   throw new HoldfastError('invalid-argument', `stateMachine: ${issues}`);
 }
 
-export async function startStateMachineNode(given: Options): Promise<StateMachineNode> {
+export async function startStateMachineNode(given: Options): Promise<StateMachineNode & Stoppable> {
   const { signal, stateMachine } = given;
   checkMachine(stateMachine);
   checkNotAborted(signal);
@@ -138,6 +145,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
 class MachineNode extends NodeControls implements StateMachineNode {
   readonly address: string;
   readonly stopped: Promise<HoldfastError | undefined>;
+  readonly stopper: NodeStop;
   readonly #node: RaftNode;
   readonly stateMachine: StateMachine;
   readonly #environment: Environment;
@@ -163,6 +171,10 @@ class MachineNode extends NodeControls implements StateMachineNode {
     this.#environment = environment;
     this.#slowMonitor = new SlowMachineMonitor({ environment, settings: resolved.settings });
     this.address = resolved.address;
+    this.stopper = new NodeStop(
+      { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
+      { now: () => environment.now(), leave: (plan) => this.#leave(plan) },
+    );
     this.stopped = new Promise((resolve) => {
       this.#over = resolve;
     });
@@ -221,8 +233,8 @@ class MachineNode extends NodeControls implements StateMachineNode {
     return this.#node.compareStates({ ...callOptions(options, VERIFY_NAMES), values });
   }
 
-  protected async shutDown(): Promise<void> {
-    const saving = this.#node.saveForRestart();
+  async #leave({ snapshotMs }: StopPlan): Promise<void> {
+    const saving = this.#node.saveForRestart(undefined, snapshotMs);
     // Await only if needed: any `await` delays the stop, and the node would accept commands
     // proposed right after `stop`.
     if (saving !== undefined) await saving;

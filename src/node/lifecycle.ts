@@ -166,6 +166,7 @@ export class Lifecycle {
         runtime: this.#runtime,
         scheduler: this.#scheduler,
         progress: this.#progress,
+        isStopping: () => this.#phase === 'stopping',
         fatal: (error) => this.#die(error),
         outdated: (code, reason) => {
           this.#outdatedBy = code;

@@ -183,10 +183,10 @@ class HoldfastNode implements RaftNode {
     return engine.saver.saveNow();
   }
 
-  saveForRestart(signal?: AbortSignal): Promise<void> | undefined {
+  saveForRestart(signal?: AbortSignal, leftMs: number = Infinity): Promise<void> | undefined {
     const { engine, phase } = this.#lifecycle;
     if (phase !== 'running' || engine === undefined) return undefined;
-    return saveShutdownSnapshot(engine.context.runtime, engine.raft, engine.saver, signal);
+    return saveShutdownSnapshot(engine.context.runtime, engine.raft, engine.saver, leftMs, signal);
   }
 
   async compareStates(options: CompareOptions = {}): Promise<StateVerification> {

@@ -14,6 +14,7 @@ export interface WiringContext {
   readonly options: NodeOptions;
   readonly runtime: Runtime;
   readonly progress: StartProgress;
+  readonly isStopping: () => boolean;
   /** Called when a peer reports that this node's store is out of date. */
   readonly outdated: (code: OutdatedBy, reason: string) => void;
 }
@@ -85,7 +86,9 @@ export class PeerWiring {
       refused: ({ code, reason }) => {
         if (code === 'data-in-use' || code === 'corrupt-data') outdated(code, reason);
       },
-      notice: (line) => options.environment.log('warn', line, true),
+      // A stopping node is about to close its connections, and its peers may be stopping too.
+      notice: (line) =>
+        options.environment.log(this.#context.isStopping() ? 'debug' : 'warn', line, true),
     };
   }
 }

@@ -4,7 +4,7 @@
  *
  *     waiting ──has a role, and the data are replicated──> ready ──leave──> leaving ──> ended
  */
-import { HoldfastError, messageOf } from '../base/index.ts';
+import { HoldfastError, messageOf, handOverLateMs, STOP_STEP_MS } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
@@ -24,13 +24,6 @@ const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
 /** The interval while its node is an idle follower. The leader knows from Raft that it is alive. */
 const IDLE_OFFER_MS = 2_000;
-/**
- * After this fraction of the hand-over time, a leaving replica reports the state `late`. The leader
- * then replaces it without waiting for all successors to catch up.
- */
-const LATE_SHARE = 0.75;
-/** A replica that holds no data waits this long for the leader to learn that it leaves. */
-const LEAVE_NOTICE_MS = 1_000;
 /**
  * A replica waits for a successor if it had other members this shortly before it began to leave:
  * the same signal may have ended them, while this one finished its effects.
@@ -245,7 +238,8 @@ export class Replica {
     const leaving = this.#leaving;
     let state: Offer['state'] = 'up';
     const { ready, role } = this.#slot.status() ?? {};
-    if (leaving) state = nowMs - leaving.sinceMs >= LATE_SHARE * leaving.forMs ? 'late' : 'leaving';
+    if (leaving)
+      state = nowMs - leaving.sinceMs >= handOverLateMs(leaving.forMs) ? 'late' : 'leaving';
     return {
       id,
       address,
@@ -438,7 +432,8 @@ export class Replica {
     if (this.#isDraining) return;
     const passedMs = this.#host.environment.now() - sinceMs;
     const { hasData } = this.#cluster;
-    const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? LEAVE_NOTICE_MS : 0);
+    const noticeMs = this.#search.leader ? STOP_STEP_MS.leaveNotice : 0;
+    const limitMs = hasData ? forMs : Math.min(forMs, noticeMs);
     const isAlone = this.#hadOthersAtMs < sinceMs - LEFT_TOGETHER_MS && this.#isAlone(sinceMs);
     if (passedMs < limitMs && !this.#hasFixedLeader && !isAlone) {
       if (hasData) this.#notices.handsOver(passedMs, forMs);

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { supports, type HoldfastError, type ReplicaStatus } from '../base/index.ts';
+import { supports, type HoldfastError, type ReplicaStatus, STOP_STEP_MS } from '../base/index.ts';
 import { connectionOf, type ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { defaultSettings, type Environment, type RaftNode } from '../node/index.ts';
@@ -83,8 +83,6 @@ export interface RegistryServiceOptions {
   readonly unhandled?: Pick<UnhandledEffects, 'has'>;
 }
 
-/** How long clients have to read their last responses when the service closes. */
-const CLOSE_TIMEOUT_MS = 1000;
 /** The time budget for notifying clients in one event loop iteration. */
 const NOTIFY_MS = 5;
 /** The bytes that a watch message needs around its payload of events. */
@@ -475,7 +473,7 @@ export class RegistryService {
     this.#requests.close();
     const connections = clients.filter((client) => client instanceof SocketClient);
     if (connections.length === 0) return;
-    const cancel = this.#options.environment.setTimer(CLOSE_TIMEOUT_MS, () => {
+    const cancel = this.#options.environment.setTimer(STOP_STEP_MS.lastResponses, () => {
       for (const connection of connections) connection.cut();
     });
     // Cancel the timer once all connections have ended, so that it does not keep the process alive.

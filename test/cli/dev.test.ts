@@ -1,15 +1,15 @@
 /** `holdfast dev`: a cluster whose processes start and end with it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
-async function startDev(): Promise<{ dev: RunningCli; port: string }> {
-  const [port] = await freePorts(1);
-  const args = ['dev', '--nodes', '1', '--store', 'memory', '--port', String(port)];
+async function startDev(nodes = 1): Promise<{ dev: RunningCli; port: string }> {
+  const [port] = (await freeRange()).match(/\d+/)!;
+  const args = ['dev', '--nodes', String(nodes), '--store', 'memory', '--port', port];
   const dev = startCli(args);
   await dev.printed(/The cluster is ready/);
-  return { dev, port: String(port) };
+  return { dev, port };
 }
 
 /** Resolves when no process listens there any more. */
@@ -38,4 +38,14 @@ test('the nodes end when their dev process is killed', async () => {
   const { dev, port } = await startDev();
   dev.kill('SIGKILL');
   await untilGone(port);
+});
+
+test('[SHUTDOWN-11] Ctrl-C stops three nodes without a warning', async () => {
+  const { dev } = await startDev(3);
+  dev.kill('SIGINT');
+  const { code, stdout } = await dev.result;
+  const stopping = stdout.slice(stdout.indexOf('\nstopping\n'));
+  assert.equal(stopping.match(/ stops: /g)?.length, 3, stdout);
+  assert.doesNotMatch(stopping, / (warn|error) /);
+  assert.equal(code, 0);
 });

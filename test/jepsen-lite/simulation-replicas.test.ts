@@ -45,7 +45,9 @@ test('[KIT-430] random runs of replicas pass, and meet the situations that matte
     'releaseRejected',
     'rollback',
   ];
-  let missing = isLong ? [...rare, 'resumed', 'storeEmptied', 'partition'] : ['bootstrapped'];
+  let missing = isLong
+    ? [...rare, 'resumed', 'storeEmptied', 'partition', 'serviceDrained']
+    : ['bootstrapped'];
   for (let seed = 1; seed <= (isLong ? 50 : 2); seed++) {
     const { situations, operations } = await passes(seed);
     assert.ok(operations > 0);

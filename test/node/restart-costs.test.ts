@@ -80,6 +80,13 @@ test('[NODE-88] a stop waits for its snapshot until 4 s before stopTimeoutMs', a
   assert.equal(await waitFor(cluster, leader.node.saveForRestart()), 26_000);
 });
 
+test('[NODE-88] a stop waits for its snapshot only for the time that is left', async () => {
+  const { cluster, leader, write } = await clusterOf(['a'], { stopTimeoutMs: 30_000 });
+  await write(20);
+  stallSnapshots(cluster, leader);
+  assert.equal(await waitFor(cluster, leader.node.saveForRestart(undefined, 2_000)), 2_000);
+});
+
 test('[NODE-88] with a stopTimeoutMs of 4 s a stop begins no snapshot', async () => {
   const { leader, write } = await clusterOf(['a'], { stopTimeoutMs: 4_000 });
   await write(20);

@@ -58,8 +58,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/auth/password-cache.ts': 'randomBytes performance.now',
     'src/wire/password-proof.ts': 'randomBytes',
   },
-  'simulated programs with a stop or a Worker handle no effects': {
-    'src/embed/local-machines.ts': 'systemTimers systemTimers',
+  'simulated programs with a Worker handle no effects': {
     'src/embed/thread/handler-watch.ts': 'systemTimers machineClock systemTimers',
   },
   'it dates lines of the log, which no simulated code reads': {

@@ -32,7 +32,7 @@ export class ProgramLauncher implements NodeFaults {
   of(client: SimulatedClient): Programs {
     return {
       start: (kind) => this.#start(kind, client),
-      transfer: () => this.#transfer(),
+      transfer: () => this.transfer(),
     };
   }
 
@@ -53,7 +53,7 @@ export class ProgramLauncher implements NodeFaults {
     return undefined;
   }
 
-  #transfer(): boolean {
+  transfer(): boolean {
     const leader = this.#cluster.leader();
     const others = leader?.raft.status().membership?.voters.filter((id) => id !== leader.id) ?? [];
     if (!this.areActive || others.length === 0) return false;

@@ -1,13 +1,14 @@
 /**
- * What `Holdfast.start` returns, around a simulated node. The clients, `Leaderships` and a
- * replica's `stop` are the real code. The node itself keeps running until the program exits.
+ * What `Holdfast.start` returns, around a simulated node. The clients, `Leaderships` and the
+ * steps of a stop are the real code. The node itself keeps running until the program exits.
  */
-import { HoldfastError } from '../../../src/base/index.ts';
+import { HoldfastError, type StopPlan } from '../../../src/base/index.ts';
 import { embeddedRegistry } from '../../../src/client/embedded.ts';
 import type { RegistrySettings } from '../../../src/client/values/settings.ts';
 import { ClientNode, type ClientNodeEnvironment } from '../../../src/embed/client-node.ts';
 import { Leaderships, type LeadingNode } from '../../../src/embed/leaderships.ts';
 import { LocalMachines } from '../../../src/embed/local-machines.ts';
+import { NodeStop, type Stoppable } from '../../../src/embed/node-stop.ts';
 import type { HoldfastNode } from '../../../src/embed/registry-node.ts';
 import type { LeaderLease, LogLevel, NodeStatus } from '../../../src/node/index.ts';
 import type { OpenChannel } from '../../../src/protocol/index.ts';
@@ -15,11 +16,17 @@ import { CLUSTER_NAME } from '../application.ts';
 import type { SimulatedNode } from '../node.ts';
 import type { ProgramThread } from './thread.ts';
 
+/** The node's setting `stopTimeoutMs`. It is short, so that runs reach the end of a stuck stop. */
+export const STOP_TIMEOUT_MS = 200;
+/** A replica's option `handOver`. */
+export const HAND_OVER_MS = 1_500;
+
 /** The members of a `HoldfastNode` that programs and the code of a Worker use. */
 export type HostedNode = Pick<
   HoldfastNode,
   'id' | 'address' | 'registry' | 'jobs' | 'stopped' | 'status' | 'leaderships' | 'stop'
->;
+> &
+  Stoppable;
 
 export interface HostedParts {
   readonly node: SimulatedNode;
@@ -27,6 +34,8 @@ export interface HostedParts {
   readonly thread: ProgramThread;
   readonly settings: RegistrySettings;
   readonly connect: ClientNodeEnvironment['connect'];
+  /** Asks the leader to transfer its leadership. Returns false if that is not possible now. */
+  readonly transfer: () => boolean;
 }
 
 /**
@@ -81,6 +90,15 @@ export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
     tls: undefined,
   });
   let onStopped!: (why: undefined) => void;
+  const effects = new LocalMachines(notSimulated, leaderships, notSimulated, thread.timers);
+  const stopper = new NodeStop(
+    { handOverMs: undefined, stopTimeoutMs: STOP_TIMEOUT_MS },
+    {
+      now: () => thread.now(),
+      program: { client: () => registry, effects, leaderships },
+      leave: () => Promise.resolve(onStopped(undefined)),
+    },
+  );
   return {
     id: node.id,
     address: node.address,
@@ -90,44 +108,51 @@ export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
     status: () => node.raft.status(),
     leading: leaderships,
     leaderships: (options) => leaderships.read(options),
-    stop: async () => {
-      leaderships.end();
-      await registry.close();
-      onStopped(undefined);
-    },
+    stopper,
+    stop: () => stopper.stop(),
   };
 }
 
-/** A replica that is a member for good. Its registry is a network client. */
+/**
+ * A replica that is a member for good, so its hand-over moves only the leadership. Its registry is
+ * a network client.
+ */
 export class MemberReplica extends ClientNode {
   readonly stopped: Promise<undefined>;
   readonly certificateExpiresAt = undefined;
   logLevel: LogLevel = 'info';
-  readonly #node: SimulatedNode;
+  readonly #parts: HostedParts;
   #onStopped!: (why: undefined) => void;
 
   constructor(parts: HostedParts) {
     const { node, thread, connect, settings } = parts;
     const { id, address } = node;
     const leaderships = leadershipsOf(parts);
-    const machines = new LocalMachines(notSimulated, leaderships, notSimulated);
+    const machines = new LocalMachines(notSimulated, leaderships, notSimulated, thread.timers);
     const environment = { client: thread, connect };
-    super({ environment, id, address, leaderships, machines, handOverMs: 0 });
-    this.#node = node;
+    const stop = { handOverMs: HAND_OVER_MS, stopTimeoutMs: STOP_TIMEOUT_MS };
+    super({ environment, id, address, leaderships, machines, stop });
+    this.#parts = parts;
     this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
     const cluster = { clusterName: CLUSTER_NAME, clusterId: '', tls: undefined };
     this.connect(() => this.members(), { ...cluster, registry: settings });
   }
 
   status(): NodeStatus {
-    return this.#node.raft.status();
+    return this.#parts.node.raft.status();
   }
 
-  protected leave(): void {
-    this.#onStopped(undefined);
+  announceLeaving(): void {
+    if (this.status().role === 'leader') this.#parts.transfer();
   }
 
-  readonly announceLeaving: () => never = notSimulated;
+  /** A leader waits for a successor that never comes. */
+  protected leave({ handOverMs }: StopPlan): void {
+    const end = (): void => this.#onStopped(undefined);
+    if (this.status().role === 'leader') this.#parts.thread.setTimer(handOverMs, end);
+    else end();
+  }
+
   readonly metrics: () => never = notSimulated;
   readonly log: () => never = notSimulated;
   readonly waitForLeader: () => never = notSimulated;

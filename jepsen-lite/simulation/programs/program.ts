@@ -15,6 +15,8 @@ import { ProgramThread } from './thread.ts';
 import { SimulatedWorker } from './worker.ts';
 
 const OPTIONS = { requestTimeout: 1_000, sessionTtl: OWN_TTL_MS };
+/** The option `drainTimeout`. */
+const SERVICE_DRAIN_MS = 300;
 
 /** Injects the faults that hit the nodes of programs. Each returns false if it is not possible. */
 export interface NodeFaults {
@@ -22,6 +24,7 @@ export interface NodeFaults {
   pauseNode(node: SimulatedNode, forMs: number): boolean;
   /** Ends the node, and restarts it soon. */
   endNode(node: SimulatedNode): boolean;
+  transfer(): boolean;
 }
 
 export interface ProgramParts {
@@ -88,9 +91,10 @@ export class SimulatedProgram implements Program {
     const program = this.#thread;
     const settings = registrySettings(OPTIONS);
     const connect = (): NodeBoundClient => this.#connect(program);
+    const transfer = (): boolean => faults.transfer();
     if (!hasWorker(kind)) {
       node.onEnd = () => this.#end();
-      const parts = { node, thread: program, settings, connect };
+      const parts = { node, thread: program, settings, connect, transfer };
       return kind === 'replica' ? new MemberReplica(parts) : embeddedNode(parts);
     }
     const thread = this.#newThread(`Worker of ${name}`, () => node.incarnation);
@@ -104,6 +108,7 @@ export class SimulatedProgram implements Program {
       program,
       settings,
       connect,
+      transfer,
       connectInWorker: () => this.#connect(thread),
       isReplica: kind === 'replicaInWorker',
       electionTimeoutMs,
@@ -157,8 +162,15 @@ export class SimulatedProgram implements Program {
     this.#thread.setTimer(ms, callback);
   }
 
-  stop(): Promise<void> {
-    return this.#hosted?.stop() ?? this.registry.close();
+  /** Half of the programs with a node stop as at a signal: their service drains first. */
+  async stop(): Promise<void> {
+    const hosted = this.#hosted;
+    if (hosted === undefined) return await this.registry.close();
+    if (this.#thread.random() < 0.5) {
+      hosted.stopper.prepare(hosted.stopper.planAtSignal(SERVICE_DRAIN_MS));
+      await this.pause(this.#thread.random() * SERVICE_DRAIN_MS);
+    }
+    await hosted.stop();
   }
 
   inject(fault: ProgramFault, forMs: number): boolean {

@@ -10,13 +10,10 @@ import { NodeHost, type ServedNode } from '../../../src/embed/thread/node-host.t
 import { ThreadNode } from '../../../src/embed/thread/thread-node.ts';
 import { WorkerLink } from '../../../src/embed/thread/worker-link.ts';
 import { NodeLogger } from '../../../src/node/index.ts';
-import { channelsTo, embeddedNode, MemberReplica } from './nodes.ts';
+import { channelsTo, embeddedNode, HAND_OVER_MS, MemberReplica, STOP_TIMEOUT_MS } from './nodes.ts';
 import type { HostedNode, HostedParts } from './nodes.ts';
 import { asChannel, PORT_DELAY_MS, SimulatedPort } from './ports.ts';
 import type { ProgramThread } from './thread.ts';
-
-/** The node's setting `stopTimeoutMs`. It is short, so that runs reach the end of a stuck stop. */
-const STOP_TIMEOUT_MS = 200;
 
 export interface WorkerParts extends HostedParts {
   /** The program's thread; `thread` is the Worker's. */
@@ -95,7 +92,7 @@ export class SimulatedWorker extends EventEmitter {
 
   #served(): ServedNode {
     const parts = { ...this.#parts, connect: this.#parts.connectInWorker };
-    if (parts.isReplica) return { node: new MemberReplica(parts), handOverMs: 0 };
+    if (parts.isReplica) return { node: new MemberReplica(parts), handOverMs: HAND_OVER_MS };
     const server = { service: { openChannel: channelsTo(parts) } };
     return { node: embeddedNode(parts), server } as unknown as ServedNode;
   }

@@ -4,7 +4,11 @@
 import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { isAboutClosedPeer } from '../../base/index.ts';
+import {
+  DEFAULT_STOP_TIMEOUT_MS,
+  isAboutClosedPeer,
+  isAboutStoppedPeers,
+} from '../../base/index.ts';
 import type { EndpointStatus, HoldfastClient } from '../../client/index.ts';
 import { numberOption } from '../context.ts';
 import { checkPortsFree } from '../dev/free-ports.ts';
@@ -16,7 +20,6 @@ import { parseStoreKind, usualStoreKind } from '../store-choice.ts';
 
 const MAX_NODES = 9;
 const STATUS_INTERVAL_MS = 1000;
-const STOP_TIMEOUT_MS = 10_000;
 const MAX_PORT = 65_535;
 
 interface DevFlags {
@@ -30,6 +33,8 @@ interface DevFlags {
 interface RunFlags extends DevFlags {
   readonly store: string;
 }
+
+type Phase = 'starting' | 'ready' | 'stopping';
 
 interface PlannedNode {
   readonly id: string;
@@ -92,7 +97,7 @@ async function runCluster(
   const ending = new EventEmitter();
   const ended = once(ending, 'end').then(([failure]: (string | undefined)[]) => failure);
   const end = (failure: string | undefined): void => void ending.emit('end', failure);
-  let isReady = false;
+  let phase: Phase = 'starting';
   const processes = planned.map(({ id, endpoint }, number) => {
     const nodeFlags = flags.store === 'memory' ? [] : ['--data', join(flags.data, id)];
     const args = ['--id', id, '--listen', endpoint, '--peers', peers, '--store', flags.store];
@@ -100,9 +105,7 @@ async function runCluster(
       id,
       args: [...args, ...nodeFlags],
       print: (line) => {
-        // Hide log lines about failed connections to peers until the cluster is ready: they are
-        // expected until all nodes listen.
-        if (isReady || !isAboutClosedPeer(line)) screen.log({ id, number }, line);
+        if (!isExpected(phase, line)) screen.log({ id, number }, line);
       },
       gaveUp: (reason) => end(reason),
     });
@@ -115,11 +118,18 @@ async function runCluster(
     `starting ${planned.map(({ id }) => id).join(', ')}, with the ${storeOf(flags)}`,
   );
   for (const one of processes) one.start();
-  const stopStatus = showStatus(planned, processes, screen, () => (isReady = true));
+  const stopStatus = showStatus(planned, processes, screen, () => (phase = 'ready'));
   const failure = await ended;
+  phase = 'stopping';
   screen.log(undefined, 'stopping');
-  await Promise.all([stopStatus(), ...processes.map((one) => one.stop(STOP_TIMEOUT_MS))]);
+  await Promise.all([stopStatus(), ...processes.map((one) => one.stop(DEFAULT_STOP_TIMEOUT_MS))]);
   return failure;
+}
+
+/** Whether a warning only says that the nodes do not all start or stop at the same moment. */
+function isExpected(phase: Phase, line: string): boolean {
+  if (phase === 'ready') return false;
+  return phase === 'starting' ? isAboutClosedPeer(line) : isAboutStoppedPeers(line);
 }
 
 function storeOf({ store, data }: RunFlags): string {

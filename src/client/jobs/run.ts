@@ -1,6 +1,6 @@
 /** One run of a job in this process: its handler, its signal and its outcome. */
 import { inspect } from 'node:util';
-import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
+import { HoldfastError, messageOf, oneLine, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import { callGuarded, checkOnRead } from '../../system/index.ts';
 import type { JobRun } from '../api/jobs.ts';
@@ -8,11 +8,6 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { sharedController } from '../time/waiting.ts';
 import type { WorkSettings } from './options.ts';
 import { traceRun } from './tracing.ts';
-
-/**
- * How long a handler may take to end after its signal has aborted. Then the run ends without it.
- */
-export const GRACE_MS = 2_000;
 
 /** Thrown by the handler of a job, it makes the job a dead letter without further attempts. */
 export class PermanentError extends Error {
@@ -74,7 +69,8 @@ export class Run {
     if (this.#aborted !== undefined || this.#hasEnded) return;
     this.#aborted = { reason, isStop };
     this.#cancelTimer?.();
-    this.#cancelTimer = this.owner.environment.setTimer(GRACE_MS, () => this.#end(undefined, true));
+    const end = (): void => this.#end(undefined, true);
+    this.#cancelTimer = this.owner.environment.setTimer(STOP_STEP_MS.abortedJob, end);
     this.owner.settings.inContext(() => this.#controller?.abort(reason));
   }
 

@@ -2,7 +2,7 @@
  * Runs the jobs of one client. It sends one command at a time, which reports the runs that have
  * ended and claims new ones. Its runs belong to its session, and are aborted when that may be lost.
  */
-import { backoffMs, HoldfastError, messageOf } from '../../base/index.ts';
+import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
@@ -16,7 +16,7 @@ const RETRY = { firstMs: 50, maxMs: 2_000 };
 /** The most results in one command, so that their errors fit into it. */
 const MAX_ENDED = 250;
 /** How long a stopping worker without results waits for the cluster, twice. */
-const CLOSE_MS = 1_000;
+const CLOSE_MS = STOP_STEP_MS.closeSession;
 /** The least time between two warnings of one kind about one queue. */
 const WARN_AGAIN_MS = 60_000;
 

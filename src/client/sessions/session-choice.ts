@@ -1,4 +1,4 @@
-import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError, utf8ToByteString, STOP_STEP_MS } from '../../base/index.ts';
 import {
   encodeSessionMetadata,
   type RegistryCommand,
@@ -21,11 +21,6 @@ import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
-/**
- * How long `close` waits for the cluster to close the session. Without a response, the session is
- * left to expire.
- */
-const CLOSE_TIMEOUT_MS = 1_000;
 /**
  * The fraction of the client's `requestTimeout` that one attempt to open the registry's own session
  * may take. The rest lets a waiting write report why the attempt failed, instead of timing out.
@@ -163,7 +158,8 @@ export class SessionChoice implements ClientSessions {
 
   async close(lastUse: Promise<void>): Promise<void> {
     try {
-      await this.#own.close(Math.min(CLOSE_TIMEOUT_MS, this.#calls.settings.requestTimeoutMs));
+      const { requestTimeoutMs } = this.#calls.settings;
+      await this.#own.close(Math.min(STOP_STEP_MS.closeSession, requestTimeoutMs));
     } catch {
       // The cluster cannot be reached: the session expires there after its TTL.
     }

@@ -3,7 +3,7 @@
  * replica is a voter, a standby or a spare.
  */
 import { hostname } from 'node:os';
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type StopPlan } from '../../base/index.ts';
 import { connectWith } from '../../client/connect.ts';
 import {
   systemClientEnvironment,
@@ -16,11 +16,12 @@ import { NodeLogger, pollForLeader, systemEnvironment } from '../../node/index.t
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { IdleStore, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
-import { onAbort } from '../../system/index.ts';
+import { onAbort, systemTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';
 import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
 import { LocalMachines } from '../local-machines.ts';
+import type { Stoppable } from '../node-stop.ts';
 import { openListeners, type Listeners, type HoldfastNode } from '../registry-node.ts';
 import {
   replicaTls,
@@ -35,7 +36,7 @@ const LEADER_POLL_MS = 20;
 const MAX_HOST_CHARS = 50;
 const RANDOM_CHARS = 8;
 
-export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
+export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode & Stoppable> {
   const { signal } = given;
   const discovery = resolveDiscovery(given);
   const registry = registrySettings(given.registry ?? {});
@@ -101,17 +102,22 @@ class ReplicaNode extends ClientNode {
       () => (process.served?.server.registry ?? process.emptyRegistry).view,
       leaderships,
       (text) => listeners.log.write('warn', text),
+      systemTimers,
     );
     const { id, address } = resolved;
     const environment = { client: systemClientEnvironment, connect: connectWith };
-    super({ environment, id, address, leaderships, machines, handOverMs: discovery.handOverMs });
+    const stop = {
+      handOverMs: discovery.handOverMs,
+      stopTimeoutMs: resolved.settings.stopTimeoutMs,
+    };
+    super({ environment, id, address, leaderships, machines, stop });
     this.#process = process;
     this.#listeners = listeners;
     this.#discovery = discovery;
     this.#settings = settings;
     this.stopped = process.replica.ended.then(async (why) => {
       await process.close();
-      await this.finish(why);
+      await this.ended(why);
       return why;
     });
   }
@@ -119,7 +125,7 @@ class ReplicaNode extends ClientNode {
   async becomeReady(): Promise<void> {
     const { replica, resolved } = this.#process;
     await replica.ready;
-    if (this.isFinishing) throw new HoldfastError('stopped', 'it was stopped');
+    if (this.stopper.isClosing) throw new HoldfastError('stopped', 'it was stopped');
     const client = this.connect(() => replica.members, {
       clusterName: resolved.clusterName,
       clusterId: replica.clusterId,
@@ -209,7 +215,7 @@ class ReplicaNode extends ClientNode {
     this.#process.replica.announceLeaving(handOverMs);
   }
 
-  protected leave(handOverMs: number): void {
+  protected leave({ handOverMs }: StopPlan): void {
     this.#process.leave(handOverMs);
   }
 }

@@ -1,25 +1,13 @@
 /** The part that one node takes in the shutdown of its process. */
-import { messageOf } from '../../base/index.ts';
-import type { ClientJobs } from '../../client/jobs/jobs.ts';
-import { GRACE_MS } from '../../client/jobs/run.ts';
+import { messageOf, stopPlan, type StopSettings } from '../../base/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { MAX_TIMER_MS, systemTimers } from '../../system/index.ts';
-import { ClientNode } from '../client-node.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
-import { ThreadNode } from '../thread/thread-node.ts';
+import type { NodeStop, Stoppable } from '../node-stop.ts';
 import { Drains } from './drains.ts';
 import type { ShutdownSettings } from './options.ts';
 
-/** The options of a node that bound its `stop`. */
-export interface StopTimes {
-  readonly handOverMs: number;
-  readonly stopTimeoutMs: number | undefined;
-}
-
-/** With the defaults this gives 29 s in all, and Kubernetes sends SIGKILL after 30 s. */
-const MIN_STOP_MS = 9_000;
-/** `stopTimeoutMs` is the time that a supervisor waits, so the process ends this much earlier. */
-const EXIT_MARGIN_MS = 1_000;
+export type StartedNode = EmbeddedNode & Stoppable;
 
 export class Participant {
   readonly settings: ShutdownSettings;
@@ -27,32 +15,28 @@ export class Participant {
   /** Whether a drain has thrown, or the node has failed during the shutdown. */
   hasFailed = false;
   readonly #abortStart = new AbortController();
-  #times: StopTimes;
+  /** Applies until the node has started. A Worker's settings are known only then. */
+  readonly #stopSettings: StopSettings;
   #starting: Promise<unknown> = Promise.resolve();
   /** Undefined until the start has resolved, and after the node has stopped by itself. */
-  #node: EmbeddedNode | undefined;
+  #node: StartedNode | undefined;
+  #stopper: NodeStop | undefined;
   #drains: Drains | undefined;
 
-  constructor(settings: ShutdownSettings, times: StopTimes, log: NodeLogger) {
+  constructor(settings: ShutdownSettings, stopSettings: StopSettings, log: NodeLogger) {
     this.settings = settings;
-    this.#times = times;
+    this.#stopSettings = stopSettings;
     this.log = log;
   }
 
-  /** The longest time from the signal to the end of the process. */
-  get limitMs(): number {
-    const { handOverMs, stopTimeoutMs = 0 } = this.#times;
-    const stopMs = Math.max(MIN_STOP_MS, stopTimeoutMs - EXIT_MARGIN_MS);
-    const { drainMs = -GRACE_MS } = this.#jobs?.worker ?? {};
-    return Math.max(this.settings.drainTimeoutMs, handOverMs, drainMs + GRACE_MS) + stopMs;
-  }
-
-  get #jobs(): ClientJobs | undefined {
-    return (this.#node as { readonly jobs?: ClientJobs } | undefined)?.jobs;
+  /** Returns the longest time from the signal to the end of the process. */
+  limitMs(serviceDrainMs: number): number {
+    const plan = this.#stopper?.planAtSignal(serviceDrainMs);
+    return (plan ?? stopPlan({ ...this.#stopSettings, serviceDrainMs })).exitMs;
   }
 
   /** Starts the node, with a signal that the shutdown aborts. */
-  start<Node extends EmbeddedNode>(start: (signal: AbortSignal) => Promise<Node>): Promise<Node> {
+  start<Node extends StartedNode>(start: (signal: AbortSignal) => Promise<Node>): Promise<Node> {
     const starting = start(this.#abortStart.signal).then((node) => {
       this.#started(node);
       return node;
@@ -61,10 +45,9 @@ export class Participant {
     return starting;
   }
 
-  #started(node: EmbeddedNode): void {
+  #started(node: StartedNode): void {
     this.#node = node;
-    // The options of a node in a Worker are known only now.
-    if (node instanceof ThreadNode) this.#times = node.stopTimes;
+    this.#stopper = node.stopper;
     this.#drains = new Drains(node, (error) => {
       this.hasFailed = true;
       const next = 'The shutdown continues. Fix the drain function that threw';
@@ -77,13 +60,14 @@ export class Participant {
   /**
    * Gives up a start that still waits. Otherwise lets the service and jobs drain, while a replica
    * hands its role over.
+   *
+   * @param serviceDrainMs the longest `drainTimeout` in this process
    */
-  async drain(): Promise<void> {
+  async drain(serviceDrainMs: number): Promise<void> {
     this.#abortStart.abort();
     const node = this.#node;
     void node?.stopped.then((why) => (this.hasFailed ||= why !== undefined));
-    void this.#jobs?.stop();
-    if (node instanceof ClientNode) void node.beginHandOver();
+    node?.stopper.prepare(node.stopper.planAtSignal(serviceDrainMs));
     const drains = this.#drains;
     if (drains === undefined) return;
     const { drainTimeoutMs } = this.settings;

@@ -8,8 +8,7 @@ import { inspect } from 'node:util';
 import { HoldfastError, type ErrorCode } from '../../base/index.ts';
 import { MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
 import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
-import type { EmbeddedNode } from '../embedded-node.ts';
-import type { Participant } from './participant.ts';
+import type { Participant, StartedNode } from './participant.ts';
 
 /**
  * `disconnect` is how the primary of `node:cluster` asks a worker to end. pm2 sends a `message` in
@@ -32,7 +31,7 @@ let isNextSignalSecond = false;
  * Takes the signals, and then starts the node. Once a shutdown has begun, the result never settles:
  * a node would begin to serve, and a rejection would end the process before the hand-over.
  */
-export async function startWithShutdown<Node extends EmbeddedNode>(
+export async function startWithShutdown<Node extends StartedNode>(
   participant: Participant,
   start: (signal: AbortSignal) => Promise<Node>,
 ): Promise<Node> {
@@ -112,15 +111,16 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
     hasThrown = true;
     printToStderr(inspect(error));
   });
-  const limitMs = Math.min(Math.max(...all.map((one) => one.limitMs)), MAX_TIMER_MS);
+  // No node stops before all drains have ended, since a drain may use any of them.
+  const drainMs = Math.max(...all.map(({ settings }) => settings.drainTimeoutMs));
+  const limitMs = Math.min(Math.max(...all.map((one) => one.limitMs(drainMs))), MAX_TIMER_MS);
   setTimeout(() => {
     const text = `the shutdown has not ended in ${limitMs} ms, so the process exits now`;
     for (const { log } of all) log.write('error', `${text}. Check for a hung disk or handler`);
     process.exit(EXIT_FAILED);
   }, limitMs);
   for (const { log } of all) log.write('info', `the process is shutting down: ${request}`);
-  // No node stops before all drains have ended, since a drain may use any of them.
-  await Promise.all(all.map((one) => one.drain()));
+  await Promise.all(all.map((one) => one.drain(drainMs)));
   await Promise.all(all.map((one) => one.stop()));
   // Lets the program's own reactions to `node.stopped` run.
   await new Promise((resolve) => setImmediate(resolve));

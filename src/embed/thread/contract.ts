@@ -1,5 +1,6 @@
 /** The RPC interfaces between the program's thread and the node's thread. */
 import type { MessagePort } from 'node:worker_threads';
+import { type StopPlan } from '../../base/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../../node/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
@@ -70,7 +71,8 @@ export interface NodeCalls {
    */
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   announceLeaving(handOverMs: number): void;
-  stop(handOverMs: number): Promise<void>;
+  /** Stops the node within what the program's thread has left of the plan. */
+  stop(plan: StopPlan): Promise<void>;
 }
 
 /** The synchronous calls to the node's thread. The program's thread blocks until they return. */

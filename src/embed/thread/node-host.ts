@@ -1,6 +1,6 @@
 /** The Worker's side of a node: serves the calls of the program on the other thread. */
 import type { MessagePort } from 'node:worker_threads';
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type StopPlan } from '../../base/index.ts';
 import { defaultSettings, type LogLevel } from '../../node/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { DEFAULT_CLUSTER_NAME } from '../../server/lifecycle/server-options.ts';
@@ -9,6 +9,7 @@ import { dnsServersInUse } from '../../wire/index.ts';
 import { ClientNode } from '../client-node.ts';
 import type { LeadingNode } from '../leaderships.ts';
 import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
+import type { Stoppable } from '../node-stop.ts';
 import type { HoldfastNode, RegistryNodeSetup } from '../registry-node.ts';
 import type { Hello, NodeCalls, NodeMethods } from './contract.ts';
 import type { NodeReads, ProgramCalls, StartedNode } from './contract.ts';
@@ -27,7 +28,7 @@ export type HostOptions = Pick<
  * The started node. `handOverMs` is set for a replica, and `server` for a node with fixed peers.
  */
 export interface ServedNode {
-  readonly node: HoldfastNode;
+  readonly node: HoldfastNode & Stoppable;
   readonly server?: RunningServer;
   readonly handOverMs?: number;
 }
@@ -103,7 +104,7 @@ export class NodeHost implements NodeCalls {
 
   async run(): Promise<SentError | undefined> {
     const { node } = this.#served;
-    shareLeadership(node as HoldfastNode & LeadingNode, this.#setting('electionTimeoutMs'), {
+    shareLeadership(node as typeof node & LeadingNode, this.#setting('electionTimeoutMs'), {
       clock: this.#clock,
       memory: this.#hello.leadership,
       report: (term, number) => this.#program.notify('leadership', term, number),
@@ -138,8 +139,10 @@ export class NodeHost implements NodeCalls {
     if (node instanceof ClientNode) node.announceLeaving(handOverMs);
   }
 
-  stop(handOverMs: number): Promise<void> {
-    return this.#served.node.stop({ handOver: handOverMs });
+  stop(plan: StopPlan): Promise<void> {
+    const { node } = this.#served;
+    node.stopper.shorten(plan);
+    return node.stop({ handOver: plan.handOverMs });
   }
 }
 

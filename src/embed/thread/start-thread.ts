@@ -7,6 +7,7 @@ import { registrySettings } from '../../client/values/settings.ts';
 import { NodeLogger, type LogLevel } from '../../node/index.ts';
 import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
 import { checkRealTimers } from '../../system/index.ts';
+import type { Stoppable } from '../node-stop.ts';
 import type { HoldfastNode } from '../registry-node.ts';
 import type { ShutdownOptions } from '../shutdown/options.ts';
 import { systemThreadClock, type ProgramEnvironment } from './environment.ts';
@@ -31,7 +32,7 @@ export interface ThreadOptions {
 /** The Workers that were already given to `Holdfast.start`. Each may be used only once. */
 const used = new WeakSet<Worker>();
 
-export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
+export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode & Stoppable> {
   const { thread, log, signal } = options;
   checkRealTimers();
   const settings = registrySettings(options.registry ?? {});

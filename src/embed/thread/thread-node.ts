@@ -1,5 +1,5 @@
 /** The calls of a node that runs in a Worker, on the program's thread. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, workerLimitMs, type StopPlan } from '../../base/index.ts';
 import { embeddedRegistry, type EmbeddedParts } from '../../client/embedded.ts';
 import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
@@ -26,20 +26,17 @@ const NO_MACHINES = { machineOf: () => undefined, serves: () => false };
  * rejects the call itself, with an error that says more.
  */
 const CALL_MARGIN_MS = 250;
-/** The time for a stop besides `handOver` and `stopTimeoutMs`: the last transfer, and closing. */
-const STOP_MARGIN_MS = 5_000;
 
 type TimedMethod = Exclude<keyof NodeMethods, 'log' | 'saveSnapshot'>;
 
 export class ThreadNode extends ClientNode {
   readonly stopped: Promise<HoldfastError | undefined>;
-  /** The node's options that bound `stop`. */
-  readonly stopTimes: { readonly handOverMs: number; readonly stopTimeoutMs: number };
   readonly #link: WorkerLink;
   readonly #timers: TimerSource;
   /** The TLS options. The client reads this object for each connection, so a renewal mutates it. */
   readonly #tls: StartedNode['tls'];
   readonly #requestTimeoutMs: number;
+  readonly #stopTimeoutMs: number;
 
   constructor(
     environment: ProgramEnvironment,
@@ -53,6 +50,7 @@ export class ThreadNode extends ClientNode {
       () => NO_MACHINES,
       leaderships,
       (text) => this.log('warn', text),
+      environment.timers,
       {
         leads: () => link.leadership.leads,
         onLeaseExpiry: (listener) => link.leadership.onExpiry(listener),
@@ -60,14 +58,14 @@ export class ThreadNode extends ClientNode {
       },
     );
     const { stopTimeoutMs } = started;
-    const times = handOverMs === undefined ? { handOverMs: 0, stopTimeoutMs } : { handOverMs };
-    super({ environment, id, address, leaderships, machines, ...times });
+    const stop = { handOverMs, stopTimeoutMs };
+    super({ environment, id, address, leaderships, machines, stop });
     this.#link = link;
     this.#timers = environment.timers;
     this.#tls = tls;
     for (const server of started.dnsServers) useDnsServer(server);
     this.#requestTimeoutMs = started.requestTimeoutMs;
-    this.stopTimes = { handOverMs: handOverMs ?? 0, stopTimeoutMs };
+    this.#stopTimeoutMs = stopTimeoutMs;
     if (handOverMs === undefined) {
       // A node with fixed peers gets an in-process client, which has all permissions regardless of
       // certificates, just as without a Worker.
@@ -90,7 +88,7 @@ export class ThreadNode extends ClientNode {
     }
     this.stopped = link.run(leaderships).then(async (why) => {
       leaderships.end();
-      await this.finish(why);
+      await this.ended(why);
       return why;
     });
   }
@@ -145,8 +143,8 @@ export class ThreadNode extends ClientNode {
     this.#link.calls.notify('announceLeaving', handOverMs);
   }
 
-  protected leave(handOverMs: number): void {
-    this.#link.stop(handOverMs, handOverMs + this.stopTimes.stopTimeoutMs + STOP_MARGIN_MS);
+  protected leave(plan: StopPlan): void {
+    this.#link.stop(plan, workerLimitMs(plan, this.#stopTimeoutMs));
   }
 
   /** Calls a method of the node. Its timeout holds even if the Worker is stuck. */

@@ -1,5 +1,5 @@
 /** The program's side of the Worker: its start, its end, and the calls in between. */
-import { HoldfastError, messageOf } from '../../base/index.ts';
+import { HoldfastError, messageOf, type StopPlan } from '../../base/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { startError } from '../../server/lifecycle/start-error.ts';
 import { onAbort, MAX_TIMER_MS, type TimerSource } from '../../system/index.ts';
@@ -111,9 +111,9 @@ export class WorkerLink {
   }
 
   /** Asks the node to stop. Terminates the Worker if the node has not ended within `limitMs`. */
-  stop(handOverMs: number, limitMs: number): void {
+  stop(plan: StopPlan, limitMs: number): void {
     if (this.isClosed) return;
-    this.calls.notify('stop', handOverMs);
+    this.calls.notify('stop', plan);
     void this.calls.closed.then(this.#terminateAfter(limitMs));
   }
 

@@ -1,5 +1,6 @@
 /** Listens for HTTP on a port separate from the node's. */
 import type { Socket } from 'node:net';
+import { STOP_STEP_MS } from '../../base/index.ts';
 import { Port, type ConnectionTracker, type PortTls } from '../../connections/index.ts';
 import type { HostAndPort } from '../../wire/index.ts';
 
@@ -9,8 +10,6 @@ export interface OwnPort {
   /** Stops accepting, and closes the open connections shortly afterwards. */
   close(): void;
 }
-
-const CLOSE_MS = 500;
 
 /**
  * Passes every connection to `serve`. With a CA the port requests a client certificate, but also
@@ -41,7 +40,7 @@ export async function openPort(
     close: () => {
       void port.stop();
       // Destroy the remaining connections after a delay, since they would keep the process alive.
-      setTimeout(() => port.destroyAll(), CLOSE_MS).unref();
+      setTimeout(() => port.destroyAll(), STOP_STEP_MS.closeHttp).unref();
     },
   };
 }

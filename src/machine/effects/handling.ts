@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, STOP_STEP_MS } from '../../base/index.ts';
 import { sharedController } from '../../client/time/waiting.ts';
 import type { Finish, NodeLeadership } from '../../embed/index.ts';
 import { onAbort, systemTimers, type TimerSource } from '../../system/index.ts';
@@ -10,8 +10,6 @@ import { Reports } from './reports.ts';
 import { EffectRunner } from './runner.ts';
 
 const ACKNOWLEDGE_BATCH = 1000;
-/** How long a stop waits for the last reports, which need a majority that may have stopped too. */
-const LAST_REPORTS_MS = 2_000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
 /** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
@@ -105,7 +103,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     isFinishing = true;
     await within(forMs, Promise.all(Array.from(runners, (runner) => runner.finish())));
     abort();
-    await within(LAST_REPORTS_MS, close());
+    await within(STOP_STEP_MS.reportEffects, close());
   });
   for await (const leadership of parts.leaderships({ signal: stop.signal })) {
     lead(leadership);

@@ -1,5 +1,5 @@
 /** Warns repeatedly about missing members, before the next failure stops all writes. */
-import { memberAt } from '../../base/index.ts';
+import { memberAt, votersRemain } from '../../base/index.ts';
 import { isMember, majority, memberOf } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -101,7 +101,7 @@ export class MissingMembers {
     const needed = majority(voters.length);
     const stay = voters.filter((voter) => voter !== id && this.#peers.connected(voter));
     if (voters.length === 1 || !voters.includes(id) || stay.length >= needed) return;
-    const left = `without ${id}, ${stay.length} of ${voters.length} voters remain`;
+    const left = `without ${id}, ${votersRemain(stay.length, voters.length)}`;
     environment.log('warn', `${left}: no writes are possible until ${needed} are running`, true);
   }
 

@@ -403,9 +403,10 @@ export interface RaftNode {
   /**
    * Call before `stop`, while the node still accepts calls. Saves the state within `stopTimeoutMs`,
    * if it has machines or that shortens the next start; a leader transfers leadership first.
-   * Returns undefined if there is nothing to wait for. `signal` ends the wait.
+   * Returns undefined if there is nothing to wait for. The wait also ends at `signal`, and after
+   * `leftMs`.
    */
-  saveForRestart(signal?: AbortSignal): Promise<void> | undefined;
+  saveForRestart(signal?: AbortSignal, leftMs?: number): Promise<void> | undefined;
   /**
    * Compares the states of all members by the hashes of their snapshots at one log index, and names
    * entries that differ.

@@ -6,6 +6,7 @@ import {
   POSITIVE,
   POSITIVE_OR_INFINITE,
   type SettingTable,
+  DEFAULT_STOP_TIMEOUT_MS,
 } from '../../base/index.ts';
 
 /**
@@ -113,7 +114,7 @@ export const NODE_SETTING_TABLE: SettingTable<NodeSettings> = {
   levelDelayMs: { default: 60_000, range: POSITIVE },
   maxStateBytes: { default: Infinity, range: POSITIVE_OR_INFINITE },
   // Docker kills a process this long after it was asked to stop. Other supervisors wait longer.
-  stopTimeoutMs: { default: 10_000, range: POSITIVE },
+  stopTimeoutMs: { default: DEFAULT_STOP_TIMEOUT_MS, range: POSITIVE },
   requestTimeoutMs: { default: 5_000, range: POSITIVE },
   checkInvariants: { default: false },
 };

@@ -1,12 +1,9 @@
 /** Lets a stopping node use its remaining time for a snapshot. */
+import { longestSnapshotMs } from '../../base/index.ts';
 import type { Raft } from '../../raft/index.ts';
 import { MAX_TIMER_MS } from '../../system/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { NODE_SETTING_TABLE } from '../runtime/settings.ts';
 import type { SnapshotSaver } from './snapshot-saver.ts';
-
-/** This part of `stopTimeoutMs` is kept for finishing effects and calls, and closing the store. */
-const RESERVE_MS = 4000;
 
 /**
  * See `RaftNode.saveForRestart`. If saving fails or is too slow, the next start replays the log.
@@ -15,11 +12,11 @@ export function saveShutdownSnapshot(
   runtime: Runtime,
   raft: Raft,
   saver: SnapshotSaver,
+  leftMs: number,
   signal: AbortSignal | undefined,
 ): Promise<void> | undefined {
   const { environment, id, settings } = runtime;
-  const { stopTimeoutMs = NODE_SETTING_TABLE.stopTimeoutMs.default } = settings;
-  const withinMs = Math.min(stopTimeoutMs - RESERVE_MS, MAX_TIMER_MS);
+  const withinMs = Math.min(longestSnapshotMs(settings.stopTimeoutMs), leftMs, MAX_TIMER_MS);
   const verdict = saver.verdictAtStop(withinMs);
   if (verdict === 'needless' || signal?.aborted === true) return undefined;
   const remedy = 'Its next start replays the log; a higher stopTimeoutMs gives it more time';
