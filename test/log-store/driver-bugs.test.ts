@@ -76,6 +76,21 @@ const BUGS: Readonly<Record<string, Bug>> = {
     foundBy: /53 bits/,
     says: /^`scanBlocks` gave 281474976710655 before 0$/,
   },
+  'keys are stored in 32 bits': {
+    edits: [[`VALUES (?, ?)', first, bytes`, `VALUES (?, ?)', first >>> 0, bytes`]],
+    foundBy: /all their bits/,
+    says: /^`scanBlocks` .*block \d+/,
+  },
+  'a removal takes its range in 32 bits': {
+    edits: [['from, through);', 'from >>> 0, through >>> 0);']],
+    foundBy: /53 bits/,
+    says: /^`scanBlocks` gave .* block 4294967297, which `commit` should have removed/,
+  },
+  'a block is read by 32 bits of its key': {
+    edits: [[`first = ?', first)`, `first = ?', first >>> 0)`]],
+    foundBy: /all their bits/,
+    says: /^`readBlock\(\d{16}\)` did not give block/,
+  },
   '< for <=': {
     edits: [['first <= ?', 'first < ?']],
     foundBy: /53 bits/,

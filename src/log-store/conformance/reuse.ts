@@ -1,13 +1,14 @@
 /** Checks a store over a node's whole life: many entries and snapshots, restarts, reinstalls. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
-import type { NodeId } from '../../raft/index.ts';
-import type { LogStore } from '../contract.ts';
+import { inspect } from 'node:util';
+import type { Entry, NodeId } from '../../raft/index.ts';
+import type { LogStore, RecoveredLog } from '../contract.ts';
 import { copyLogStore } from '../fill/copy-store.ts';
 import { markedBy, markOf } from '../fill/incomplete.ts';
 import { MemoryLogStore } from '../memory.ts';
 import { CHUNK_BYTES } from '../record-codec.ts';
-import { applied, assertModel, EMPTY_MODEL, perform } from './model.ts';
+import { applied, assertModel, contentOf, EMPTY_MODEL, perform } from './model.ts';
 import type { Model, Operation } from './model.ts';
 import { Random } from './random.ts';
 import { assertLog, bytesOf, chunksOf, entries, entry, index, snapshotMeta, term } from './rig.ts';
@@ -75,6 +76,52 @@ async function ordersLargeIndexes(rig: Rig): Promise<void> {
     await store.open({ newStoreId: 'again' });
     await assertLog(store, log.slice(0, 3));
   }
+}
+
+/** Compares each number in `expected` with the one at the same path in `found`. */
+function assertNumbers(path: string, found: unknown, expected: unknown): void {
+  if (typeof expected === 'number' && found !== expected) {
+    const rule = 'a store must keep terms, indexes and times of up to 53 bits';
+    assert.fail(`\`${path}\` is ${inspect(found)} instead of ${expected}: ${rule}`);
+  }
+  for (const [name, part] of Object.entries(expected instanceof Object ? expected : {})) {
+    assertNumbers(`${path}.${name}`, Reflect.get(Object(found), name), part);
+  }
+}
+
+/** Replicas and restored clusters make terms from the date, and 2^32 ms are only 50 days. */
+async function keepsLargeNumbers(rig: Rig): Promise<void> {
+  const store = await rig.open();
+  const large = 2 ** 52 + 987_654_321_012_345;
+  const snapshot = { ...snapshotMeta(large, large + 10), time: large + 20 };
+  const metadata = { term: term(large + 12), votedFor: undefined };
+  const reopen = async (expected: Partial<RecoveredLog>): Promise<void> => {
+    await store.close();
+    const recovered = await store.open({ newStoreId: 'again' });
+    assertNumbers('open()', recovered, { metadata, snapshot, ...expected });
+    assertNumbers('getMetadata()', store.getMetadata(), metadata);
+    assertNumbers('openSnapshot().meta', (await contentOf(store)).snapshot?.meta, snapshot);
+  };
+  await store.saveSnapshot(snapshot, chunksOf());
+  await store.storeMetadata(metadata);
+  await reopen({
+    firstIndex: index(large + 1),
+    lastIndex: snapshot.index,
+    lastTime: snapshot.time,
+  });
+  const fields = { term: large + 11, type: 'membership' } as const;
+  const last = { ...entry(large + 1, fields), time: large + 21 };
+  const numbers = { index: last.index, term: last.term, time: last.time };
+  await store.storeEntries([last]);
+  const termRuns = [{ first: last.index, term: last.term }];
+  const membershipEntries = [numbers as Entry];
+  await reopen({ lastIndex: last.index, lastTime: last.time, termRuns, membershipEntries });
+  assertNumbers('slice()', await store.slice(last.index, last.index, 1), [numbers]);
+  assertNumbers('dump()', await store.dump(), { metadata, snapshot, entries: [numbers] });
+  Object.assign(snapshot, numbers);
+  await store.saveSnapshot(snapshot, chunksOf());
+  await store.write({ compactThrough: last.index });
+  await reopen({ firstIndex: index(last.index + 1) });
 }
 
 /** Keeps the first snapshot open until ids and positions have two digits. */
@@ -146,6 +193,7 @@ export function defineReuse(define: Define): void {
     readsAgainAfterClose,
   );
   define('[LOG-9] entries keep their order at indexes of up to 53 bits', ordersLargeIndexes);
+  define('[LOG-9] terms, indexes and times are kept with all their bits', keepsLargeNumbers);
   define('[LOG-37] replaced snapshots are deleted, and no others', deletesOldSnapshots);
   define('[LOG-37] an unfinished snapshot is deleted by the next open', deletesUnfinishedSnapshots);
 }
