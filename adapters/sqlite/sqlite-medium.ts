@@ -19,6 +19,7 @@ import {
   writeFailure,
 } from '../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, PathLock, RecordName } from '../../src/log-store/index.ts';
+import { checkDriverVersion } from './driver-version.ts';
 import { keepingWal, restoreKeptWal } from './kept-wal.ts';
 import { lacksSpace } from './space-probe.ts';
 import { findWalDamage, hasFrames, settleWal } from './wal-check.ts';
@@ -199,6 +200,7 @@ export class SqliteMedium implements BlockMedium {
   #loggedBytes = 0;
 
   constructor(options: SqliteMediumOptions) {
+    checkDriverVersion();
     // Resolve the path now, since the working directory may change. Reject trailing white space,
     // which the driver would trim.
     const path = resolve(options.path);

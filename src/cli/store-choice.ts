@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { checkDriverVersion } from '../../adapters/sqlite/driver-version.ts';
 import { HoldfastError } from '../base/index.ts';
 import {
   STORE_MARKER,
@@ -34,6 +35,7 @@ export function usualStoreKind(directory: string | undefined): DurableKind {
   const [found] = directory === undefined ? [] : storeKindsIn(directory);
   if (found !== undefined) return found;
   try {
+    checkDriverVersion();
     const Database: new (path: string) => { close(): void } = createRequire(import.meta.url)(
       'better-sqlite3',
     );

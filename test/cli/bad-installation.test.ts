@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { storeKindsIn } from '../../src/cli/store-choice.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
@@ -229,6 +230,27 @@ test('[CLI-186] a driver built for another Node.js says how to build it anew', a
     }
     // A driver that does not load counts as missing: new data go into the file store.
     const data = join(directory, 'usual');
+    const usual = start('--id', 'a', '--listen', await address(), '--data', data);
+    await usual.printed(/a serves/);
+    await stop(usual);
+    assert.deepEqual(storeKindsIn(data), ['file']);
+  } finally {
+    delete process.env['NODE_OPTIONS'];
+  }
+});
+
+test('[CLI-186] better-sqlite3 13 is rejected on a Node.js that it would crash', async () => {
+  const manifest = fileURLToPath(import.meta.resolve('better-sqlite3/package.json'));
+  const hook = `Object.defineProperty(process.versions, 'napi', { value: '9' });
+    require(${JSON.stringify(manifest)}).version = '13.2.0';`;
+  const file = join(directory, 'newer-driver.cjs');
+  await writeFile(file, hook);
+  process.env['NODE_OPTIONS'] = `--require ${file}`;
+  try {
+    const named = start(...flags('a', await address(), 'sqlite', 'newer-named'));
+    const message = /wrong-driver: .* 13\.2\.0 does not run .*npm install better-sqlite3@12/;
+    assertRejected(1, message, await named.result);
+    const data = join(directory, 'newer-usual');
     const usual = start('--id', 'a', '--listen', await address(), '--data', data);
     await usual.printed(/a serves/);
     await stop(usual);

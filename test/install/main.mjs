@@ -122,6 +122,25 @@ async function checkBundle(project) {
   console.log('bundle: jepsen-lite simulate shares its classes with the file of --machine');
 }
 
+/** A project that has `better-sqlite3` 13 can install the package, on any Node.js. */
+async function checkNewerDriver(tarball) {
+  const project = join(directory, 'driver');
+  mkdirSync(project);
+  writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
+  await run(project, 'npm', 'install', 'better-sqlite3@13');
+  await run(project, 'npm', 'install', tarball);
+  const opens = `import { SqliteLogStore } from 'holdfast/adapters/sqlite';
+    const store = new SqliteLogStore({ path: 'log.db' });
+    await store.open({ newStoreId: 'a' });
+    await store.close();
+    console.log('opened');`;
+  const opening = run(project, process.execPath, '--input-type=module', '-e', opens);
+  const output = await opening.catch((error) => error.message);
+  const expected = process.versions.napi >= 10 ? /^opened$/m : /does not run in Node.js v2/;
+  if (!expected.test(output)) throw new Error(`with better-sqlite3 13:\n${output}`);
+  console.log('driver: installs beside better-sqlite3 13');
+}
+
 /** Packs the package in this folder, and returns the path of the tarball. */
 async function pack(folder, ...options) {
   await run(folder, 'npm', 'pack', '--pack-destination', directory, ...options);
@@ -141,6 +160,7 @@ async function main() {
   await checkBundle(join(directory, 'git'));
   if (process.argv.includes('--quick')) {
     const tarball = await pack(join(directory, 'git/node_modules/holdfast'), '--ignore-scripts');
+    await checkNewerDriver(tarball);
     return checkProjects(run, directory, tarball, true);
   }
 
@@ -149,6 +169,7 @@ async function main() {
   symlinkSync(modules, join(clone, 'node_modules'));
   const tarball = await pack(clone);
   const packed = await checkInstall('tarball', tarball);
+  await checkNewerDriver(tarball);
   await checkProjects(run, directory, tarball, false);
   await checkRuntimes(run, directory, tarball);
   const paths = new Set([...packed.keys(), ...fetched.keys()]);
