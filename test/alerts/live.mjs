@@ -2,11 +2,11 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../dist/src/client/index.js';
+import { freeAddresses } from '../../dist/test/support/ports.js';
+import { until } from '../../dist/test/support/until.js';
 
 const IDS = ['a', 'b', 'c'];
 /** The timeout of each step. A step that works takes a few seconds. */
@@ -62,11 +62,11 @@ async function watch(directory, begin) {
   await client.registry.put('greeting', 'hello');
   const leader = (await client.status()).find(({ status }) => status?.role === 'leader')?.status.id;
   await client.close();
-  await until('all nodes are scraped', async () => {
+  await reach('all nodes are scraped', async () => {
     const { result } = await ask(`query?query=${encodeURIComponent('holdfast_has_leader == 1')}`);
     return result.length === IDS.length;
   });
-  await until('the dashboard shows the cluster', async () => {
+  await reach('the dashboard shows the cluster', async () => {
     return (await panelsWithoutData(ask)).join() === 'Certificate ends in';
   });
   const firing = async () => {
@@ -77,16 +77,16 @@ async function watch(directory, begin) {
       .toSorted((one, other) => one.localeCompare(other));
     return [...new Set(names)].join();
   };
-  await until('no alert fires', async () => (await firing()) === '');
+  await reach('no alert fires', async () => (await firing()) === '');
 
   const follower = nodes[IDS.findIndex((id) => id !== leader)];
   follower.kill('SIGSTOP');
   const expected = 'HoldfastMemberUnreachable,HoldfastNodeDown';
-  await until(`${expected} fire for a follower that stands still`, async () => {
+  await reach(`${expected} fire for a follower that stands still`, async () => {
     return (await firing()) === expected;
   });
   follower.kill('SIGCONT');
-  await until('the follower is back', async () => (await firing()) === '');
+  await reach('the follower is back', async () => (await firing()) === '');
 
   await loseAll(nodes, firing);
 
@@ -101,21 +101,21 @@ async function watch(directory, begin) {
   );
   writeFileSync(config, targets);
   prometheus.kill('SIGHUP');
-  await until('an alert fires for a node whose authority ends before its certificate', async () => {
+  await reach('an alert fires for a node whose authority ends before its certificate', async () => {
     return (await firing()) === 'HoldfastCertificateEnds';
   });
-  await until('the dashboard shows that, too', async () => {
+  await reach('the dashboard shows that, too', async () => {
     return (await panelsWithoutData(ask)).length === 0;
   });
 }
 
 async function loseAll(nodes, firing) {
   for (const node of nodes) node.kill('SIGSTOP');
-  await until('HoldfastNoQuorum fires if all nodes stand still', async () => {
+  await reach('HoldfastNoQuorum fires if all nodes stand still', async () => {
     return (await firing()).split(',').includes('HoldfastNoQuorum');
   });
   for (const node of nodes) node.kill('SIGCONT');
-  await until('all nodes are back', async () => (await firing()) === '');
+  await reach('all nodes are back', async () => (await firing()) === '');
 }
 
 /** The options of a node whose certificate lasts a year, but whose CA expires within days. */
@@ -164,19 +164,7 @@ async function resultOf(url) {
   return data ?? { result: [], alerts: [{ state: 'firing', labels: { alertname: 'unknown' } }] };
 }
 
-async function until(what, holds) {
-  const endAt = Date.now() + LONGEST_MS;
-  while (!(await holds())) {
-    if (Date.now() > endAt) throw new Error(`${what}: not within ${LONGEST_MS / 1000} s`);
-    await sleep(500);
-  }
+async function reach(what, holds) {
+  await until(what, holds, { withinMs: LONGEST_MS, everyMs: 500 });
   console.log(what);
-}
-
-async function freeAddresses(count) {
-  const servers = Array.from({ length: count }, () => createServer());
-  await Promise.all(servers.map((one) => once(one.listen(0, '127.0.0.1'), 'listening')));
-  const addresses = servers.map((one) => `127.0.0.1:${one.address().port}`);
-  await Promise.all(servers.map((one) => once(one.close(), 'close')));
-  return addresses;
 }

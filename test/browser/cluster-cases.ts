@@ -8,9 +8,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { DiskShim, setShimFault } from '../../jepsen-lite/real/disk-shim/shim.ts';
-import { freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
+import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, type Registry } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { browser, shows } from './browser.ts';
 
 const NIGHTLY = fileURLToPath(new URL('nightly.js', import.meta.url));

@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
+import { until } from '../support/until.ts';
 import { browser, shows } from './browser.ts';
 
 /** Nothing in a name is markup. */
@@ -20,7 +21,7 @@ before(async () => {
   });
   const { registry } = node;
   const { access } = registry;
-  while (node.status().level?.level !== NEWEST_LEVEL) await new Promise(setImmediate);
+  await until('the newest level', () => node.status().level?.level === NEWEST_LEVEL);
   await access.addRole('jobs');
   await access.grant('jobs', { to: ['read', 'write'], prefix: 'jobs/' });
   await access.addUser('ops', { roles: ['root'], password: 'o' });

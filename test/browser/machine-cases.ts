@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { defineStateMachine, Holdfast, MemoryLogStore, ofType, StateMap } from '../../src/index.ts';
+import { until } from '../support/until.ts';
 import { browser, shows } from './browser.ts';
 
 /** Nothing in a key, a value or an error is markup. */
@@ -26,7 +27,7 @@ test('[SM-226] the page shows what a machine holds, and settles its dead letters
     machines: { mails },
     log: () => undefined,
   });
-  while (node.status().level?.level !== NEWEST_LEVEL) await new Promise(setImmediate);
+  await until('the newest level', () => node.status().level?.level === NEWEST_LEVEL);
   const [failed, sent] = [new Set<string>(), [] as string[]];
   const send = (to: string): void => {
     if (failed.has(to)) return void sent.push(to);

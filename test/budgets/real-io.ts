@@ -6,12 +6,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate as nextIteration } from 'node:timers/promises';
 import { FileLogStore } from '../../src/log-store/index.ts';
 import type { Entry, LogIndex, Term } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import { introduce, TcpTestNetwork, type TcpTestNode } from '../transport/support/networks.ts';
 import { append, nodeId, systemEnvironment } from '../transport/support/recorder.ts';
+import { until } from '../support/until.ts';
 import { countFiles, observe } from './counted-files.ts';
 import { totals } from './totals.ts';
 
@@ -57,10 +57,6 @@ export async function measureFileStore(measure: Measure): Promise<void> {
   }
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await nextIteration();
-}
-
 /** Sends a message `count` times with one flush, and resolves when all have arrived. */
 async function deliver(
   from: TcpTestNode,
@@ -70,7 +66,7 @@ async function deliver(
 ): Promise<void> {
   for (let i = 0; i < count; i++) from.transport.send(message);
   from.transport.flush();
-  await until(() => to.recorder.received.length === count);
+  await until('all messages arrive', () => to.recorder.received.length === count, { everyMs: 0 });
   to.recorder.received.length = 0;
 }
 
@@ -85,7 +81,9 @@ export async function measureTcp(measure: Measure): Promise<void> {
   const [a, b] = [await network.start('a'), await network.start('b')];
   introduce(a, b);
   await until(
+    'both are connected',
     () => a.transport.snapshotReady(nodeId('b')) && b.transport.snapshotReady(nodeId('a')),
+    { everyMs: 0 },
   );
   const [there, back] = [append('a', 'b', DATA), append('b', 'a', DATA)];
   const exchange = async (size: number): Promise<void> => {

@@ -4,10 +4,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { readAdmin, restoreAdmin } from '../../src/cli/admin-file.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { startCli } from './run-cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-admin-'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { startCli } from './run-cli.ts';
 
 const NAMES = { '-': 'stdout', '/dev/stdout': 'stdout', '/dev/stderr': 'stderr' } as const;

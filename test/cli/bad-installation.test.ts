@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { storeKindsIn } from '../../src/cli/store-choice.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
 let directory = '';

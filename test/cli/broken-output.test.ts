@@ -5,9 +5,10 @@ import { once } from 'node:events';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CLI, freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { freePorts } from '../support/ports.ts';
 
 const NO_FULL_DEVICE = existsSync('/dev/full') ? false : 'there is no /dev/full';
 

@@ -23,7 +23,7 @@ import {
   readAll,
   snapshotMeta,
 } from '../../src/log-store/conformance/rig.ts';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-kinds-'));

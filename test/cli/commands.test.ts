@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command } from 'commander';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { createProgram } from '../../src/cli/program.ts';
+import { freePorts } from '../support/ports.ts';
 import { oneNode } from './one-node.ts';
 import { runCli, startCli } from './run-cli.ts';
 

@@ -1,7 +1,7 @@
 /** status: a cluster that has just started. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 test('[CLI-187] [CLI-202] status waits for a first leader, and shows all members', async () => {

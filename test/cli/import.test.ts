@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { HoldfastError } from '../../src/base/index.ts';
 import { retryingPut } from '../../src/cli/import/put-records.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-import-'));

@@ -13,12 +13,12 @@ import { basename, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LevelMedium } from '../../adapters/level/level-medium.ts';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { createStore, storeIn, usualStoreKind } from '../../src/cli/store-choice.ts';
 import type { DurableKind } from '../../src/cli/store-choice.ts';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
 import { backupStore, copyLogStore, Holdfast } from '../../src/index.ts';
 import { FileMedium } from '../../src/log-store/file/file-medium.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli } from './run-cli.ts';
 import { database, sealed, type Entry } from '../etcd/support/bolt.ts';
 

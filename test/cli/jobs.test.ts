@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type HoldfastClient } from '../../src/index.ts';
-import { until } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';
 
 const node = oneNode();

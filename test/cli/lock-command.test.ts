@@ -8,7 +8,7 @@ import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { separateCommand } from '../../src/cli/command-words.ts';
 import { statOf } from '../../src/cli/locked-processes.ts';
 import { createProgram } from '../../src/cli/program.ts';
-import { until } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';
 import type { RunningCli } from './run-cli.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { statOf } from '../../src/cli/locked-processes.ts';
-import { until } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';
 
 const { ok, rejected, start } = oneNode();

@@ -17,7 +17,8 @@ import {
   type HoldfastNode,
   type RegistryNodeOptions,
 } from '../../src/index.ts';
-import { startCluster, until } from '../embed/support/cluster.ts';
+import { startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { runCli, type CliResult } from './run-cli.ts';
 
 const job = z.object({

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-machines-'));

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, defineStateMachine, Holdfast, MemoryLogStore, ofType } from '../../src/index.ts';
-import { freeAddresses, startCluster, until } from '../embed/support/cluster.ts';
+import { startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 const machineOf = (name: string, version: number) =>

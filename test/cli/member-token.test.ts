@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 /** The tests run with the tree's root as working directory. */

@@ -1,7 +1,7 @@
 /** One node in memory that the tests of a file share, and functions that run commands on it. */
 import assert from 'node:assert/strict';
 import { after, before } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
 export interface OneNode {

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { freeAddresses } from '../embed/support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
 const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined };

@@ -14,9 +14,9 @@ import {
   type Term,
 } from '../../src/index.ts';
 import { encodeMembership, initialMembership } from '../../src/raft/index.ts';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { whileLocked } from '../../src/cli/data-lock.ts';
 import { restoreAndReplace } from '../../src/cli/restore-directory.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 let directory = '';

@@ -4,13 +4,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { ClusterView } from '../../src/gateways/http/page/data.ts';
 import { defineStateMachine } from '../../src/index.ts';
-import { freeAddresses, until } from '../embed/support/cluster.ts';
 import { Service } from '../embed/support/replicas.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-replicas-'));
@@ -99,7 +99,11 @@ cases.set(
     const [voter, ...others] = service.withRole('voter');
     await service.stop(others, { handOver: 0 });
     for (const node of [voter!, service.withRole('spare')[0]!]) {
-      while ((await fetched(node.address, '/health')).startsWith('200')) await sleep(100);
+      await until(
+        'it is unhealthy',
+        async () => !(await fetched(node.address, '/health')).startsWith('200'),
+        { withinMs: 60_000, everyMs: 100 },
+      );
       assert.match(await fetched(node.address, '/health'), /^503 .*no leader/);
       assert.match(await fetched(node.address, '/health?serializable=true'), /^200/);
       assert.match(await fetched(node.address, '/readyz'), /^200/);

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, type HoldfastClient } from '../../src/client/index.ts';
+import { until } from '../support/until.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
 const KEY = ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
@@ -13,6 +13,7 @@ const LEAF = ['-addext', 'basicConstraints=critical,CA:FALSE'];
 /** A snapshot after as few entries as a test writes. */
 const SNAPSHOTS = ['--set', 'snapshotEveryEntries=50', 'trailingEntries=5'];
 const LONGEST_MS = 30_000;
+const PATIENCE = { withinMs: LONGEST_MS, everyMs: 50 };
 
 export class SecuredCluster {
   readonly directory: string = mkdtempSync(join(tmpdir(), 'holdfast-secured-'));
@@ -146,10 +147,14 @@ export class SecuredCluster {
     await using client = await this.connect();
     const keys = Array.from({ length: count }, (_, i) => `k${i}`);
     await Promise.all(keys.map((key) => client.registry.put(key, 'v')));
-    await until('all have a snapshot', async () => {
-      const found = await client.status();
-      return found.every(({ status }) => (status?.snapshotIndex ?? 0) > 0);
-    });
+    await until(
+      'all have a snapshot',
+      async () => {
+        const found = await client.status();
+        return found.every(({ status }) => (status?.snapshotIndex ?? 0) > 0);
+      },
+      PATIENCE,
+    );
   }
 
   /** Waits until all of these nodes are connected voters, and have caught up. */
@@ -172,23 +177,11 @@ export class SecuredCluster {
         );
       });
     };
-    await until(`${ids.join()} vote`, holds, () => seen);
+    await until(() => `${ids.join()} vote (${seen})`, holds, PATIENCE);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.kill(...this.#running.keys());
     rmSync(this.directory, { recursive: true, force: true });
-  }
-}
-
-async function until(
-  what: string,
-  holds: () => Promise<boolean>,
-  seen: () => string = () => '',
-): Promise<void> {
-  const endAt = Date.now() + LONGEST_MS;
-  while (!(await holds())) {
-    if (Date.now() > endAt) throw new Error(`${what}: not within ${LONGEST_MS} ms; ${seen()}`);
-    await sleep(50);
   }
 }

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { createStore } from '../../src/cli/store-choice.ts';
 import { FileLogStore, Holdfast, restoreBackup } from '../../src/index.ts';
 import { database, sealed } from '../etcd/support/bolt.ts';
+import { freePorts } from '../support/ports.ts';
 import { oneNode } from './one-node.ts';
 import { runCli, startCli } from './run-cli.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import type { StatusReport } from '../../src/protocol/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { serveAsNode } from './fake-node.ts';
 import { runCli, type CliResult } from './run-cli.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, HoldfastError } from '../../src/client/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 /** The tests run with the tree's root as working directory. */

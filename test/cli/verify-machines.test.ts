@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, defineStateMachine, StateMap } from '../../src/index.ts';
+import { until } from '../support/until.ts';
 import { runCli } from './run-cli.ts';
-import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { Cluster, edited, emitting, ordersWith, right } from '../embed/support/orders.ts';
 import { Service } from '../embed/support/replicas.ts';
 

@@ -7,9 +7,9 @@ import { basename, dirname, join, sep } from 'node:path';
 import { after, test } from 'node:test';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { createStore } from '../../src/cli/store-choice.ts';
 import { FileLogStore, Holdfast, saveBackup, type LogStore } from '../../src/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { runCli } from './run-cli.ts';
 
 const STRAYS = ['$RECYCLE.BIN', '.DS_Store', '.Trashes', 'System Volume Information', 'lost+found'];

@@ -8,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../dist/src/client/index.js';
+import { until } from '../../dist/test/support/until.js';
 import { Container } from './container.mjs';
 import { run } from './image.mjs';
 
@@ -15,6 +16,7 @@ const directory = resolve(process.argv[2]);
 const image = JSON.parse(readFileSync(join(directory, 'image.json'), 'utf8'));
 const [userId, groupId] = image.user.split(':').map(Number);
 const LONGEST_MS = 60_000;
+const PATIENCE = { withinMs: LONGEST_MS, everyMs: 100 };
 /** The default grace period of `docker stop`. */
 const GRACE_MS = 10_000;
 
@@ -43,14 +45,6 @@ async function statusOf(address, path) {
   return response?.status;
 }
 
-async function until(what, holds) {
-  const endAt = Date.now() + LONGEST_MS;
-  while (!(await holds())) {
-    if (Date.now() > endAt) throw new Error(`${what}: not within ${LONGEST_MS / 1000} s`);
-    await sleep(100);
-  }
-}
-
 /** Ends it as an engine does. */
 async function stop(container) {
   const began = Date.now();
@@ -64,7 +58,11 @@ async function stop(container) {
 test('the image serves as process 1, without root and on a read-only root', async () => {
   const mounts = [`${volume()}:/data`];
   const node = start({ env: { HOLDFAST_ID: 'a', HOLDFAST_ADVERTISE: '127.0.0.1:7400' }, mounts });
-  await until('the node is ready', async () => (await statusOf('127.0.0.1', '/readyz')) === 200);
+  await until(
+    'the node is ready',
+    async () => (await statusOf('127.0.0.1', '/readyz')) === 200,
+    PATIENCE,
+  );
   const status = readFileSync(`/proc/${node.pid}/status`, 'utf8');
   assert.match(status, /^NSpid:\t\d+\t1$/m);
   assert.match(status, /^Uid:\t1000\t/m);
@@ -81,7 +79,11 @@ test('the image serves as process 1, without root and on a read-only root', asyn
 test('a node that waits for its peers is alive, not ready, and can be stopped', async () => {
   const env = { HOLDFAST_ID: 'a', HOLDFAST_PEERS: 'a=127.0.0.1:7400,b=b:7400,c=c:7400' };
   const node = start({ env, mounts: [`${volume()}:/data`] });
-  await until('the node lives', async () => (await statusOf('127.0.0.1', '/livez')) === 200);
+  await until(
+    'the node lives',
+    async () => (await statusOf('127.0.0.1', '/livez')) === 200,
+    PATIENCE,
+  );
   assert.equal(await statusOf('127.0.0.1', '/readyz'), 503);
   await stop(node);
 });
@@ -130,11 +132,13 @@ class Pods {
 
   async ready(id) {
     const { pod, address } = this.#pods.get(id);
-    await until(`${id} is ready`, async () => (await statusOf(address, '/readyz')) === 200).catch(
-      (error) => {
-        throw new Error(`${error.message}\n${pod.log}`);
-      },
-    );
+    await until(
+      `${id} is ready`,
+      async () => (await statusOf(address, '/readyz')) === 200,
+      PATIENCE,
+    ).catch((error) => {
+      throw new Error(`${error.message}\n${pod.log}`);
+    });
   }
 }
 

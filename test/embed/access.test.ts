@@ -11,7 +11,9 @@ import {
   type HoldfastClient,
   type HoldfastNode,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 /** A cluster that all tests of this file share. Every call requires a login. */
 let nodes: readonly HoldfastNode[] = [];

@@ -8,7 +8,8 @@ import {
   MemoryLogStore,
   type HoldfastNode,
 } from '../../src/index.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
 import { counter } from './support/counter.ts';
 import { nodeWorker } from './support/thread-parts.ts';

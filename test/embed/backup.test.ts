@@ -17,7 +17,9 @@ import {
   type HoldfastNode,
   type LogStore,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 const IDS = ['a', 'b', 'c'];

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 /** A cluster of its own. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../support/until.ts';
 import { startMachines, Texts } from './support/machines.ts';
-import { until } from './support/cluster.ts';
 import type { StateEntry } from '../../src/index.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

@@ -11,7 +11,8 @@ import {
   type HoldfastNode,
   type ServiceLimits,
 } from '../../src/index.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const RANGE = '{"key":"Zm9v"}';
 

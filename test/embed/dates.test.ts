@@ -13,7 +13,8 @@ import {
   restoreBackup,
   type HoldfastNode,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 test('[PAST-7] changes keep their dates when a lone node restarts after a quiet time', async () => {
   const [listen = ''] = await freeAddresses(1);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { connect, inspectBackup, type HoldfastError, type Registry } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
 import { Cluster, edited, emitting, right } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 

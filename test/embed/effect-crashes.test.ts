@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 import { counter } from './support/counter.ts';
 import { Program } from './support/signalled-program.ts';
 

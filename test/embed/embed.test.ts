@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, Holdfast, HoldfastError, MemoryLogStore } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 test('[API-50] [M10] what one embedded node writes, the two others read', async () => {

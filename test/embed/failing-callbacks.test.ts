@@ -10,6 +10,7 @@ import { z } from 'zod';
 import { messageOf } from '../../src/base/index.ts';
 import * as hf from '../../src/index.ts';
 import { callGuarded } from '../../src/system/index.ts';
+import { until } from '../support/until.ts';
 
 /** A callback that fails. It stands in for callbacks of every type. */
 type Failing = () => never;
@@ -132,7 +133,7 @@ async function useMap(rules: object, called: () => Promise<void>): Promise<void>
   await registry.rawMap(name).remove('other');
   await registry.rawMap(name).put('last', '2');
   const isSeen = (): boolean => map.has('last') || map.invalid().some(({ key }) => key === 'last');
-  while (!isSeen()) await sleep(1);
+  await until('the failure is reported', isSeen);
   await map.detach();
 }
 

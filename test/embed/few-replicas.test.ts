@@ -16,7 +16,7 @@ import {
   saveBackup,
   type ReplicaOptions,
 } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
 import { Service } from './support/replicas.ts';
 
 /** Its disposal waits for no successor. */

@@ -9,7 +9,7 @@ import {
   type Registry,
   type TreeDifference,
 } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
 import { failure } from './support/failure.ts';
 import { divergingCluster, type DivergingCluster } from './support/diverging.ts';
 

@@ -5,7 +5,8 @@ import { Agent, request as tlsRequest } from 'node:https';
 import { after, before, test } from 'node:test';
 import { ROUTES } from '../../src/gateways/http/routes.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { startCluster, until, type TestCluster } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { startCluster, type TestCluster } from './support/cluster.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');

@@ -7,7 +7,8 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');

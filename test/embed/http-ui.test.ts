@@ -4,7 +4,8 @@ import { after, before, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { RateHistory } from '../../src/gateways/http/ui/rate-history.ts';
 import { connect, op, type HoldfastClient, type HoldfastNode } from '../../src/index.ts';
-import { startCluster, until, type TestCluster } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { startCluster, type TestCluster } from './support/cluster.ts';
 
 let cluster: TestCluster;
 let client: HoldfastClient;

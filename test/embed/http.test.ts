@@ -12,7 +12,9 @@ import {
 } from '../../src/index.ts';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { connect, statusOf } from '../../src/client/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const nodes: HoldfastNode[] = [];
 

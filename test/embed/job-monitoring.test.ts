@@ -8,7 +8,8 @@ import { connect, formatMetrics, Holdfast, MemoryLogStore } from '../../src/inde
 import type { HoldfastNode, RegistryNodeOptions } from '../../src/index.ts';
 import type { QueueDetails, RegistryView, ScheduleDetails } from '../../src/registry/index.ts';
 import { jobMetrics } from '../../src/server/monitoring/job-metrics.ts';
-import { SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 const password = 'a long password';
 const mayReadQueue = (_login: number, name: string): boolean => !name.startsWith('hidden');

@@ -8,7 +8,9 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compare, connect, FileLogStore, Holdfast, MemoryLogStore, op } from '../../src/index.ts';
 import type { HoldfastNode, RegistryNodeOptions } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 function startOne(options: Partial<RegistryNodeOptions> = {}): Promise<HoldfastNode> {
   const store = new MemoryLogStore();

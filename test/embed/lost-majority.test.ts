@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 /** Stops a cluster of three, and starts one of its members again. */
 async function startRemainder(): Promise<HoldfastNode> {

@@ -12,7 +12,8 @@ import { INITIAL_LIMITS } from '../../src/registry/schema/cluster-limits.ts';
 import { MachineTasks } from '../../src/registry/leader/machine-tasks.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { MachineActivity } from '../../src/server/monitoring/machine-activity.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 type Command = { readonly text: string; readonly afterMs?: number };
 

@@ -8,7 +8,8 @@ import {
   MemoryLogStore,
   StateMap,
 } from '../../src/index.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const texts = defineStateMachine({
   name: 'texts',

@@ -18,7 +18,8 @@ import {
   type RegistryNodeOptions,
 } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
-import { SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 type Machines = NonNullable<RegistryNodeOptions['machines']>;
 

@@ -10,7 +10,8 @@ import {
   type HoldfastError,
   type MachineWatch,
 } from '../../src/index.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const jobs = defineStateMachine({
   name: 'jobs',

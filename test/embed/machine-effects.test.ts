@@ -10,7 +10,8 @@ import {
   ofType,
   type EffectCall,
 } from '../../src/index.ts';
-import { SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 const mails = defineStateMachine({
   name: 'mails',

@@ -7,7 +7,8 @@ import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FileLogStore, type HoldfastNode } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
-import { freeAddresses, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { Cluster, edited, ordersWith, random, right, type Orders } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 

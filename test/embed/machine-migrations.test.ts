@@ -12,7 +12,9 @@ import {
 } from '../../src/index.ts';
 import { RegistryStateMachine, type HostedMachine } from '../../src/registry/index.ts';
 import { BARE_HEADER, encodeCommand } from '../../src/registry/schema/codec/command.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 interface Seats {
   readonly taken: StateMap<number, string>;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type StateMachine } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
 import { failure } from './support/failure.ts';
 import { startMachines, Texts } from './support/machines.ts';
 

@@ -12,7 +12,8 @@ import {
   type HoldfastNode,
 } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
-import { SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 type Command = { type: 'send'; to: string[] } | { type: 'plan' | 'tick' | 'who' | 'mix' | 'bad' };
 

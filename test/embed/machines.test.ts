@@ -14,7 +14,9 @@ import {
   StateMap,
   type HoldfastError,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 import { failure as errorOf } from './support/failure.ts';
 import { startBehindProxies } from './support/losing-proxy.ts';
 

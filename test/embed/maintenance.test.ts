@@ -16,13 +16,9 @@ import {
 } from '../../src/index.ts';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
-import {
-  freeAddresses,
-  SETTINGS,
-  startCluster,
-  until,
-  type TestCluster,
-} from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster, type TestCluster } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 function votes(node: HoldfastNode, id: string): boolean {

@@ -12,13 +12,9 @@ import {
   type MapSubscription,
   type Registry,
 } from '../../src/index.ts';
-import {
-  freeAddresses,
-  SETTINGS,
-  startCluster,
-  until,
-  type TestCluster,
-} from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster, type TestCluster } from './support/cluster.ts';
 
 /** So few that the log and the history are compacted while the tests run. */
 const HISTORY_REVISIONS = 60;

@@ -15,7 +15,7 @@ import {
   type EmbeddedNode,
   type Metric,
 } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
 
 const ALONE = { id: 'a', listen: '127.0.0.1:0' };
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);

@@ -7,8 +7,8 @@ import { after, before, test } from 'node:test';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { Holdfast, type HoldfastNode, type LogStore } from '../../src/index.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { failure } from './support/failure.ts';
-import { freeAddresses } from './support/cluster.ts';
 
 let directory = '';
 before(async () => {

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 function post(node: HoldfastNode, route: string, body: unknown, cookie = ''): Promise<Response> {
   const headers = { 'content-type': 'application/json', cookie };

@@ -9,7 +9,8 @@ import { resolveDiscovery } from '../../src/embed/replica/options.ts';
 import { openAtOwnAddress } from '../../src/embed/replica/own-address.ts';
 import { connect, Holdfast, MemoryLogStore, type ReplicaOptions } from '../../src/index.ts';
 import type { Environment } from '../../src/node/index.ts';
-import { freeAddresses, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { startDnsServer } from './support/dns-server.ts';
 import { nodeWorker } from './support/thread-parts.ts';
 

@@ -17,7 +17,9 @@ import {
 import { statusOf, type CommandContext, type HoldfastNode } from '../../src/index.ts';
 import { systemClientEnvironment } from '../../src/client/index.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
-import { freeAddresses, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { startCluster } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);

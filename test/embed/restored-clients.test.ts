@@ -4,7 +4,9 @@ import { Readable } from 'node:stream';
 import { before, test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore, restoreBackup } from '../../src/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 type Peers = Readonly<Record<string, string>>;

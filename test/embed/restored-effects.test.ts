@@ -14,7 +14,9 @@ import {
   type HoldfastNode,
   type PendingEffect,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const planner = (name: string) =>
   defineStateMachine({

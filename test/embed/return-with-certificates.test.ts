@@ -9,7 +9,9 @@ import {
   type RegistryNodeOptions,
   type ServerTls,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);

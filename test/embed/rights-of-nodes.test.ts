@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 test('[SM-125] a program acts as a node at once, also where access was closed', async () => {
   const ids = ['a', 'b', 'c'];

@@ -9,7 +9,9 @@ import {
   type HoldfastNode,
 } from '../../src/index.ts';
 import { diagnoseNode } from '../../src/client/connect.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 /** A node that waits for a leader does not respond, so calls that should fail get little time. */
 const IN_VAIN_MS = 500;

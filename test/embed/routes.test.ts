@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, HoldfastError, MemoryLogStore } from '../../src/index.ts';
-import { freeAddresses } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
 
 test('[REAL-3] a node reaches a peer by its route where its address leads nowhere', async () => {
   const [a, b, nowhere] = await freeAddresses(3);

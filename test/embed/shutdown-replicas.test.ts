@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freeAddresses } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { until } from '../support/until.ts';
 import { Service } from './support/replicas.ts';
 import { Program } from './support/signalled-program.ts';
 
@@ -42,7 +43,11 @@ describe('a replica at a signal', { concurrency: true, timeout: 90_000 }, () => 
       await program.signalAt('ready');
       await program.said('draining');
       const successor = await service.start({ listen: second });
-      while (successor.members().some((member) => member.id === id)) await sleep(50);
+      await until(
+        'it is no member',
+        () => successor.members().every((member) => member.id !== id),
+        { withinMs: 60_000 },
+      );
       // Longer than the pause between two offers, by which the replica learns of its removal.
       await sleep(600);
       program.proceed();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { freeAddresses } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { Program } from './support/signalled-program.ts';
 
 const alone = () => ({ id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() });

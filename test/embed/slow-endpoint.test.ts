@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connect, createServer } from 'node:net';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, statusOf } from '../../src/index.ts';
-import { freeAddresses } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
 
 interface Relay extends AsyncDisposable {
   readonly address: string;

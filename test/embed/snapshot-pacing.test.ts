@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type SnapshotMeta, type StateMachine } from '../../src/index.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const CHUNKS = 6;
 const CHUNK_BYTES = 256 * 1024;

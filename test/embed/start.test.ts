@@ -11,7 +11,8 @@ import {
   type StateMachine,
   type StateMachineNode,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

@@ -12,7 +12,8 @@ import {
   type WriteBatch,
 } from '../../src/index.ts';
 import { connect, statusOf } from '../../src/client/index.ts';
-import { SETTINGS, startCluster, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
 
 /** Commands are in the log for a while before they are applied. */
 class SlowStore extends MemoryLogStore {

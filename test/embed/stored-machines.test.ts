@@ -12,7 +12,8 @@ import {
   MemoryLogStore,
   restoreBackup,
 } from '../../src/index.ts';
-import { freeAddresses, SETTINGS } from './support/cluster.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
 const sum = defineStateMachine({

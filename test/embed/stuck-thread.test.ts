@@ -9,7 +9,8 @@ import {
   type HoldfastNode,
   type ThreadOptions,
 } from '../../src/index.ts';
-import { freeAddresses, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { counter } from './support/counter.ts';
 import { nodeWorker } from './support/thread-parts.ts';
 

@@ -11,7 +11,8 @@ import {
   type Registry,
   type Table,
 } from '../../src/index.ts';
-import { startCluster, until, type TestCluster } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { startCluster, type TestCluster } from './support/cluster.ts';
 
 const EDGE_TYPES: readonly EdgeType[] = ['link', 'forward_link', 'backward_link', 'monitor'];
 

@@ -19,8 +19,8 @@ import {
   type RegistryNodeOptions,
 } from '../../src/index.ts';
 import { damageIn, ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { certify, type Certified } from './support/certificates.ts';
-import { freeAddresses } from './support/cluster.ts';
 import { CARRIERS, isAmbiguous, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
 
 const isLong = process.env['HOLDFAST_LONG'] !== undefined;

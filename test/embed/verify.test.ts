@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type HoldfastClient, type Registry, type Verification } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
 import { failure } from './support/failure.ts';
 import { divergingCluster, type DivergingCluster } from './support/diverging.ts';
 

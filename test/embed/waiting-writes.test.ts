@@ -12,7 +12,8 @@ import {
   type WriteBatch,
 } from '../../src/index.ts';
 import { connect } from '../../src/client/index.ts';
-import { SETTINGS, until } from './support/cluster.ts';
+import { until } from '../support/until.ts';
+import { SETTINGS } from './support/cluster.ts';
 
 /** Keeps writes waiting until they are released. */
 class GatedStore extends MemoryLogStore {

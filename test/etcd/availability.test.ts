@@ -6,9 +6,11 @@ import { connect, type ClientHttp2Session } from 'node:http2';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
-import { freeAddresses, SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { Service } from '../embed/support/replicas.ts';
 import { RawClient, Type } from '../http2/support/raw-client.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes } from './support/node.ts';
 

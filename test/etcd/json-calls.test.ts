@@ -8,7 +8,7 @@ import { connectionOf, ConnectionTracker } from '../../src/connections/index.ts'
 import { jsonCodec, JsonGateway } from '../../src/gateways/etcd/json/index.ts';
 import { Http1Response } from '../../src/gateways/http/http1-response.ts';
 import { RequestBody } from '../../src/gateways/http/request-body.ts';
-import { until } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 
 test('[ETCD-23] streams that wait behind another one end with their connection', async (t) => {
   const calls = { begun: 0, closed: 0 };

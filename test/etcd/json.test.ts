@@ -5,7 +5,8 @@ import { request } from 'node:http';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { SETTINGS, until } from '../embed/support/cluster.ts';
+import { SETTINGS } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { jsonClient, type JsonStream } from './support/json.ts';
 import { served } from './support/node.ts';
 

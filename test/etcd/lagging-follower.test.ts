@@ -4,6 +4,7 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes } from './support/node.ts';
 
@@ -50,7 +51,10 @@ test('[ETCD-760] a transaction at a lagging follower shows the lease of its own 
   const key = bytes('leader');
   const success = [{ request_put: { key, lease: ID } }, { request_range: { key } }];
   const response = etcd.call('Txn', { success });
-  while ((await leader.registry.get('leader')) === undefined) await sleep(5);
+  await until(
+    'the key is written',
+    async () => (await leader.registry.get('leader')) !== undefined,
+  );
   await sleep(50);
   resume();
   assert.equal((await response).responses[1]?.response_range?.kvs[0]?.lease, ID);

@@ -1,7 +1,7 @@
 /** Leases as etcd's clients use them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { bytes, served, text } from './support/node.ts';
 
 const both = served();

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
-import { startCluster, until } from '../embed/support/cluster.ts';
+import { startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient, type EtcdStream } from './support/client.ts';
 import { bytes, served, text } from './support/node.ts';
 

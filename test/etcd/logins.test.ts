@@ -13,7 +13,8 @@ import {
   type AdmittedConnection,
 } from '../../src/gateways/etcd/node/index.ts';
 import type { UnaryMethod } from '../../src/gateways/etcd/services/index.ts';
-import { startCluster, until } from '../embed/support/cluster.ts';
+import { startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { inspectBackup } from '../../src/client/index.ts';
-import { startCluster, until } from '../embed/support/cluster.ts';
+import { startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { startCluster, until } from '../embed/support/cluster.ts';
+import { startCluster } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 
@@ -19,7 +20,7 @@ function valueIn(page: string, ...parts: readonly string[]): number {
   return Number(lines[0]?.split(' ').at(-1));
 }
 
-function exceeds(address: string, sample: string, least: number): Promise<void> {
+function exceeds(address: string, sample: string, least: number): Promise<unknown> {
   return until(sample, async () => valueIn(await scrape(address), sample) > least);
 }
 

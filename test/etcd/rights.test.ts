@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { Holdfast, MemoryLogStore, type Right } from '../../src/index.ts';
 import { idOf } from '../../src/gateways/etcd/node/index.ts';
 import type { StatusError } from '../../src/gateways/etcd/grpc/index.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient, statusOf, type AnyCall } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 

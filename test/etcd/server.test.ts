@@ -5,10 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { connect } from '../../src/client/index.ts';
-import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { frameMessage } from '../../src/gateways/etcd/grpc/messages.ts';
 import { encodeHeaders } from '../../src/gateways/http2/index.ts';
 import { END_HEADERS, END_STREAM, frame, RawClient, Type } from '../http2/support/raw-client.ts';
+import { until } from '../support/until.ts';
 import { EtcdClient, statusOf } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { withoutTimingWarnings } from '../docs/timing-warnings.ts';
-import { runExample, threeFreePorts, type ExampleRun } from './run-example.ts';
+import { freePorts } from '../support/ports.ts';
+import { runExample, type ExampleRun } from './run-example.ts';
 
 interface Expectation {
   readonly args: readonly string[];
@@ -230,7 +231,7 @@ function assertLines(run: ExampleRun, { lines: expected, omitted }: Expectation)
 for (const [name, expected] of Object.entries(EXAMPLES)) {
   const skip = skipsLong && LONG.has(name);
   test(`the example ${name} ends well and prints what it should`, { skip }, async () => {
-    const run = await runExample([name, ...expected.args], await threeFreePorts());
+    const run = await runExample([name, ...expected.args], (await freePorts(3))[0]!);
     assert.equal(withoutTimingWarnings(run.errors), '');
     assertLines(run, expected);
     assert.equal(run.code, 0);

@@ -1,7 +1,7 @@
 /** What a connection of HTTP/2 does with right and wrong frames: RFC 9113. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
+import { until } from '../support/until.ts';
 import { serve } from './support/server.ts';
 import {
   ACK,
@@ -67,7 +67,7 @@ test('[HTTP2-2] a frame that breaks a rule ends its connection with the code for
     client.send(...frames);
     assert.equal(await client.failure(), CODES[code], what);
   }
-  while (ended.connections < wrong.length) await sleep(1);
+  await until('all connections end', () => ended.connections >= wrong.length);
 });
 
 test('[HTTP2-2] a connection that does not begin as it has to ends', async () => {

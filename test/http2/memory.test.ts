@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { until } from '../support/until.ts';
 import { serve } from './support/server.ts';
 import {
   END_HEADERS,
@@ -60,7 +61,7 @@ for (const [what, bytes] of Object.entries(ATTACKS)) {
     );
     for (const socket of sockets) socket.write(opening);
     const all = async (length: number): Promise<void> => {
-      while (server.receivedBytes() < length) await sleep(2);
+      await until('all bytes arrive', () => server.receivedBytes() >= length, { everyMs: 2 });
       // The responses are sent in a later turn.
       await sleep(2);
     };

@@ -15,6 +15,7 @@ import { descendantsOf } from '../../jepsen-lite/plan/processes.ts';
 import { Programs } from '../../jepsen-lite/plan/programs.ts';
 import { servedShare } from '../../jepsen-lite/plan/violation-text.ts';
 import { RandomSource, createRandom } from '../../jepsen-lite/simulation/random.ts';
+import { until } from '../support/until.ts';
 import { directory, FETCH, planFile, START } from './support/plan-files.ts';
 import { MAIN, runJepsenLite } from './support/run-jepsen-lite.ts';
 
@@ -94,7 +95,7 @@ test(
     });
     programs.start('n1');
     const started = (): readonly number[] => descendantsOf(programs.pid('n1')!);
-    while (started().length < 2) await sleep(POLL_MS);
+    await until('both have started', () => started().length >= 2);
     const all = started();
     await programs.kill('n1');
     for (const pid of all) await mustEnd(pid);
@@ -139,7 +140,7 @@ test(
     }
     const hears = async (id: string): Promise<void> => {
       const before = heard.get(id);
-      while (heard.get(id) === before) await sleep(POLL_MS);
+      await until('the node is heard again', () => heard.get(id) !== before);
     };
     await Promise.all([hears('n2'), hears('n3')]);
     network.cut([['n2', 'n1']]);
@@ -176,7 +177,7 @@ test('[PLAN-5] Ctrl-C ends the program with all that it started, and its files',
   });
   let stdout = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-  while (!existsSync(reported) || readFileSync(reported, 'utf8') === '') await sleep(POLL_MS);
+  await until('the report', () => existsSync(reported) && readFileSync(reported, 'utf8') !== '');
   const [pid, data] = readFileSync(reported, 'utf8').trim().split(' ');
   assert.ok(isThere(Number(pid)) && existsSync(data!));
   child.kill('SIGINT');

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { parseTrace } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setShimFault, shimFaultHits } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { DiskFaults } from '../../jepsen-lite/real/disk-faults.ts';
+import { until } from '../support/until.ts';
 import { diskFixture } from './support/disk-fixture.ts';
 
 /** Writes and syncs once for every input line, and prints the result. */
@@ -71,7 +72,7 @@ test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', as
     const hits = shimFaultHits(troubleFile);
     let isBack = false;
     const stuck = during({ type }).finally(() => (isBack = true));
-    while (shimFaultHits(troubleFile) === hits) await new Promise(setImmediate);
+    await until('the fault hits', () => shimFaultHits(troubleFile) !== hits, { everyMs: 0 });
     assert.equal(isBack, false, 'it is held back');
     setShimFault(troubleFile, undefined);
     assert.equal((await stuck).write, 'ok');

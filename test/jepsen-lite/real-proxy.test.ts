@@ -6,6 +6,7 @@ import { after, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PeerProxies } from '../../jepsen-lite/real/proxies.ts';
 import { ProxyPort } from '../../jepsen-lite/real/proxy-port.ts';
+import { until } from '../support/until.ts';
 
 const SOME_TURNS = 50;
 
@@ -44,10 +45,6 @@ async function pair(): Promise<Pair> {
   return { proxy, near, far, heard };
 }
 
-async function until(what: () => boolean): Promise<void> {
-  while (!what()) await turn();
-}
-
 /** Long enough for any data on loopback to arrive, unless it is held back. */
 async function passTime(): Promise<void> {
   for (let i = 0; i < SOME_TURNS; i++) await turn();
@@ -58,11 +55,11 @@ test('[REAL-1] a cut holds back one direction and nothing is lost by it', async 
   proxy.forth.cut();
   near.write('lost?');
   far.write('passes');
-  await until(() => heard.near === 'passes');
+  await until('the other direction passes', () => heard.near === 'passes', { everyMs: 0 });
   await passTime();
   assert.equal(heard.far, '', 'the direction that is cut');
   proxy.forth.heal();
-  await until(() => heard.far === 'lost?');
+  await until('the held bytes arrive', () => heard.far === 'lost?', { everyMs: 0 });
 });
 
 test('[REAL-1] the end of a connection is not seen through a cut', async () => {
@@ -90,10 +87,10 @@ test('[REAL-1] one bit of a message is flipped, and only once', async () => {
   const { proxy, near, heard } = await pair();
   proxy.spoilAll('corrupt');
   near.write('aaaa');
-  await until(() => heard.far.length === 4);
+  await until('four bytes arrive', () => heard.far.length === 4, { everyMs: 0 });
   assert.equal(heard.far.replaceAll('a', '').length, 1);
   near.write('bbbb');
-  await until(() => heard.far.length === 8);
+  await until('eight bytes arrive', () => heard.far.length === 8, { everyMs: 0 });
   assert.equal(heard.far.slice(4), 'bbbb');
 });
 
@@ -116,7 +113,7 @@ test('[REAL-1] a slow link delivers after its delay', async () => {
   const fromMs = performance.now();
   proxy.forth.slow(60, 100);
   near.write(Buffer.alloc(5_000, 'x'));
-  await until(() => heard.far.length === 5_000);
+  await until('all bytes arrive', () => heard.far.length === 5_000, { everyMs: 0 });
   assert.ok(performance.now() - fromMs >= 100, '60 ms, and 50 ms for its length');
 });
 
@@ -130,7 +127,7 @@ test('[REAL-1] bad weather breaks connections in the middle, or flips bits', asy
   const spoiled = await pair();
   spoiled.proxy.forth.setNoise({ delayMs: 0, loss: 0, corrupt: 1 });
   spoiled.near.write('aaaa');
-  await until(() => spoiled.heard.far.length === 4);
+  await until('four bytes arrive', () => spoiled.heard.far.length === 4, { everyMs: 0 });
   assert.notEqual(spoiled.heard.far, 'aaaa');
 });
 
@@ -169,9 +166,9 @@ test('[REAL-1] only the named links are cut, and only in the named direction', a
     await proxies.close();
     for (const server of servers) server.close();
   });
-  await until(() => heard.size === 4);
+  await until('four links pass', () => heard.size === 4, { everyMs: 0 });
   await passTime();
   assert.deepEqual([...heard.keys()].toSorted(), ['ac', 'ba', 'ca', 'cb']);
   proxies.heal(cut);
-  await until(() => heard.size === 6);
+  await until('all links pass', () => heard.size === 6, { everyMs: 0 });
 });

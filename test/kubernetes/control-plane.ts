@@ -2,7 +2,7 @@
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 import { Api } from './api.ts';
 import type { Programs, Running } from './programs.ts';
 import { writeCertificate, type Store } from './stores.ts';

@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import type { InstalledEtcd } from '../../bench/peers/newest-etcd.ts';
-import { CLI, freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
+import { CLI, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import { certify, type Certified } from '../embed/support/certificates.ts';
 import { EtcdClient } from '../etcd/support/client.ts';
+import { freePorts } from '../support/ports.ts';
 import type { Programs, Running } from './programs.ts';
 import { until } from './waits.ts';
 

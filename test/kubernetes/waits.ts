@@ -1,27 +1,12 @@
 /** Waits for conditions instead of for times, so that a busy machine only makes a run slower. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { untilWith } from '../support/until.ts';
 
-const PATIENCE_MS = 300_000;
-const PAUSE_MS = 250;
-
-/** Calls `probe` until it returns something other than false or undefined, and does not throw. */
-export async function until<T>(
-  what: string,
-  probe: () => Promise<T | false | undefined> | T | false | undefined,
-): Promise<T> {
-  const end = performance.now() + PATIENCE_MS;
-  let cause: unknown;
-  while (performance.now() < end) {
-    try {
-      const found = await probe();
-      if (found !== false && found !== undefined) return found;
-    } catch (error) {
-      cause = error;
-    }
-    await sleep(PAUSE_MS);
-  }
-  throw new Error(`waited ${PATIENCE_MS / 1000} s for ${what}`, { cause });
-}
+/** An error of a probe means that a server is not ready yet. */
+export const until: ReturnType<typeof untilWith> = untilWith({
+  withinMs: 300_000,
+  everyMs: 250,
+  retriesErrors: true,
+});
 
 /** Calls `work` for 0 to `count` - 1, four at a time. */
 export async function forEach(count: number, work: (i: number) => Promise<unknown>): Promise<void> {

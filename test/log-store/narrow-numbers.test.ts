@@ -76,7 +76,7 @@ for (const [type, narrow] of Object.entries(TYPES)) {
   });
 }
 
-test('[LOG-22] a store that takes the index of a compaction in 32 bits fails the suite', async () => {
+test('[LOG-22] a store that takes a compaction in 32 bits fails the suite', async () => {
   class NarrowCompaction extends MemoryLogStore {
     override write(batch: Parameters<LogStore['write']>[0]): Promise<void> {
       return super.write(
@@ -88,6 +88,6 @@ test('[LOG-22] a store that takes the index of a compaction in 32 bits fails the
 });
 
 test('[LOG-22] the same wrapper passes if it keeps every bit', async () => {
-  const create = () => narrowed(new MemoryLogStore(), ['open', 'lastTime'], Number) as LogStore;
-  assert.equal(await failureOf(create), 'it passes');
+  const store = narrowed(new MemoryLogStore(), ['open', 'lastTime'], Number) as LogStore;
+  assert.equal(await failureOf(() => store), 'it passes');
 });

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { defineStateMachine, ofType } from '../../src/machine/index.ts';
 import type { EffectCall, EffectEvent } from '../../src/machine/index.ts';
 import type { LeadershipOptions, NodeLeadership } from '../../src/index.ts';
+import { until } from '../support/until.ts';
 import { copy, Replicas, snapshotOf } from './support/replicas.ts';
 
 interface Mail {
@@ -50,11 +51,6 @@ class Node extends Replicas {
   }
 }
 
-async function until(holds: () => boolean): Promise<void> {
-  for (let i = 0; i < 5_000 && !holds(); i++) await sleep(1);
-  assert.ok(holds());
-}
-
 function start() {
   const node = new Node(mails.create(), mails.create());
   const stop = new AbortController();
@@ -69,10 +65,10 @@ test('[SM-10] the leader gives out each effect until it is acknowledged', async 
   await sleep(5);
   assert.equal(seen.length, 0, 'a node that does not lead hands out nothing');
   node.lead();
-  await until(() => seen.length === 2);
+  await until('two effects run', () => seen.length === 2, { everyMs: 1 });
   await assert.rejects(calls.propose({ to: ['x', 'nobody'] }), /has no address/);
   const { index } = await calls.propose({ to: ['c'] });
-  await until(() => seen.length === 3);
+  await until('three effects run', () => seen.length === 3, { everyMs: 1 });
   assert.deepEqual(
     seen.map(({ id, number, effect, attempt }) => [id, number, effect.to, attempt]),
     [
@@ -112,11 +108,11 @@ test('[SM-10] after a change of the leader the open effects are given out again'
     { signal },
   );
   next.lead();
-  await until(() => seen.length === 2);
+  await until('two effects run', () => seen.length === 2, { everyMs: 1 });
   next.lose();
   assert.ok(signals.every((one) => one.aborted));
   next.lead();
-  await until(() => seen.length === 4);
+  await until('four effects run', () => seen.length === 4, { everyMs: 1 });
   assert.deepEqual(seen, ['b', 'c', 'b', 'c']);
   stop.abort();
   await handling;
@@ -135,7 +131,7 @@ test('[SM-10] an effect that an earlier leader acknowledges late is not given ou
     { signal, concurrency: 1 },
   );
   node.lead();
-  await until(() => seen.length === 2);
+  await until('two effects run', () => seen.length === 2, { everyMs: 1 });
   stop.abort();
   await handling;
   assert.deepEqual(seen, ['a', 'c']);
@@ -156,7 +152,7 @@ test('[SM-11] a handler that throws is called again later, and other effects go 
     { signal, concurrency: 1, onError: (error) => errors.push(error) },
   );
   await calls.propose({ to: ['bad', 'good', 'better'] });
-  await until(() => done.length === 3);
+  await until('three effects end', () => done.length === 3, { everyMs: 1 });
   assert.deepEqual(done, ['good', 'better', 'bad']);
   assert.deepEqual(errors.map(String), ['Error: attempt 1', 'Error: attempt 2']);
   const [first, second, third] = times as [number, number, number];
@@ -188,7 +184,7 @@ test('[SM-17] each call of a handler is published, with its end', async (t) => {
   };
   const ended = calls.effects(handler, { signal, onError: () => undefined });
   node.lead();
-  await until(() => seen.length === 4);
+  await until('four effects run', () => seen.length === 4, { everyMs: 1 });
   stop.abort();
   await ended;
   const id = `${index}/0`;
@@ -220,7 +216,7 @@ test('[OWN-13] handlers may listen to their signal as often as they like', async
   };
   const handling = calls.effects(handler, { signal });
   await calls.propose({ to: Array.from({ length: 20 }, (_, i) => `${i}`) });
-  await until(() => handled === 20);
+  await until('all effects run', () => handled === 20, { everyMs: 1 });
   await turn();
   process.off('warning', listen);
   assert.deepEqual(warnings, []);
@@ -242,7 +238,7 @@ test('[SM-11] at most `concurrency` handlers run at a time', async () => {
   };
   const handling = calls.effects(handler, { signal, concurrency: 3 });
   await calls.propose({ to: Array.from({ length: 500 }, (_, i) => `${i}`) });
-  await until(() => done === 500);
+  await until('all effects end', () => done === 500, { everyMs: 1 });
   assert.equal(most, 3);
   stop.abort();
   await handling;
@@ -254,7 +250,7 @@ test('[SM-12] effects that end together are acknowledged by one command', async 
   let done = 0;
   const handling = calls.effects(() => void (done += 1), { signal });
   await calls.propose({ to: Array.from({ length: 2_000 }, (_, i) => `${i}`) });
-  await until(() => done === 2_000);
+  await until('all effects end', () => done === 2_000, { everyMs: 1 });
   stop.abort();
   await handling;
   assert.deepEqual(await calls.pendingEffects(), []);
@@ -273,7 +269,7 @@ test('[SM-12] an acknowledgement that fails is proposed again', async () => {
   };
   let calledFor = 0;
   const handling = calls.effects(() => void (calledFor += 1), { signal });
-  await until(() => failures === 3);
+  await until('three attempts fail', () => failures === 3, { everyMs: 1 });
   stop.abort();
   await handling;
   assert.equal(calledFor, 1);

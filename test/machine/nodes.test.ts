@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type StateMachineNode } from '../../src/index.ts';
 import { defineStateMachine, ofType, StateMap } from '../../src/machine/index.ts';
-import { freeAddresses, SETTINGS, until } from '../embed/support/cluster.ts';
+import { SETTINGS } from '../embed/support/cluster.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 
 const orders = defineStateMachine({
   effect: ofType<string>(),

@@ -7,8 +7,10 @@ import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import type { HostedMachine } from '../../src/registry/index.ts';
 import { startMachines } from '../embed/support/machines.ts';
-import { freeAddresses, SETTINGS, until } from '../embed/support/cluster.ts';
+import { SETTINGS } from '../embed/support/cluster.ts';
 import { Rig } from '../registry/rig.ts';
+import { until } from '../support/until.ts';
+import { freeAddresses } from '../support/ports.ts';
 
 /** A busy host must not cause a leader change. */
 const settings = { ...SETTINGS, electionTimeoutMs: 1_000 };

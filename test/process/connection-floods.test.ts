@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
 import { UNFILTERED } from '../../src/protocol/index.ts';
 import { frame, RawClient, Type, uint32 } from '../http2/support/raw-client.ts';
-import { until } from './greedy-clients.ts';
+import { until } from '../support/until.ts';
 import {
   grpcCall,
   grpcGet,
@@ -274,7 +274,9 @@ for (const { name, connections, sends, reads, keys = 0, logs } of TRIED) {
       const isLogged = (line: string): boolean => logs!.test(line);
       const { leader } = cluster;
       if (logs !== undefined)
-        await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut', CUT_PATIENCE_MS);
+        await until('a cut', () => leader.log.some(isLogged) || !leader.lives, {
+          withinMs: CUT_PATIENCE_MS,
+        });
       await sleep(SETTLE_MS);
       const { peaks } = await leader.report();
       assert.ok(peaks['holdfast_connection_memory_bytes backlog']! < 1.25 * MAX_BACKLOG_BYTES);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
+import { until } from '../support/until.ts';
 import { casesFor, type Case } from './connection-cases.ts';
-import { until } from './greedy-clients.ts';
 import { SmallCluster, type Setup } from './small-cluster.ts';
 
 const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
@@ -61,10 +61,12 @@ async function run(
   try {
     const isLogged = (line: string): boolean =>
       line.includes(from) && REASONS[one.phase]!.test(line);
-    await until(() => cluster.leader.log.some(isLogged), `the log line of ${one.name}`);
+    await until(`the log line of ${one.name}`, () => cluster.leader.log.some(isLogged), {
+      withinMs: 30_000,
+    });
     const tookMs = performance.now() - begunAt;
     assert.ok(tookMs >= DEADLINE_MS && tookMs < LATEST_MS, `${one.name}: cut after ${tookMs} ms`);
-    await until(() => isReset(socket), `the end of ${one.name}`);
+    await until(`the end of ${one.name}`, () => isReset(socket), { withinMs: 30_000 });
   } finally {
     clearInterval(trickle);
   }

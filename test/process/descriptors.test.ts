@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../support/ports.ts';
 
 const LIMIT = 400;
 const LIBRARY = import.meta.resolve('holdfast');

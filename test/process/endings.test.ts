@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
+import { freePorts } from '../support/ports.ts';
 
 /** Runs a module that finds `addresses` and the library's names, and returns what it prints. */
 async function run(body: string): Promise<string> {

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { connect } from '../../src/client/index.ts';
 import { UNFILTERED, type Request } from '../../src/protocol/index.ts';
 import { encodeQuery } from '../../src/registry/index.ts';
-import { Bystander, GreedyClient, SmallNode, until } from './greedy-clients.ts';
+import { until } from '../support/until.ts';
+import { Bystander, GreedyClient, SmallNode } from './greedy-clients.ts';
 
 const HEAP_MIB = 40;
 const MIB = 1024 * 1024;
@@ -33,7 +34,9 @@ async function beside(greed: (node: SmallNode) => Promise<void>): Promise<void> 
   try {
     await greed(node);
     const { served } = bystander;
-    await until(() => bystander.served > served + 1 || !node.lives, 'the other client to go on');
+    await until('the other client to go on', () => bystander.served > served + 1 || !node.lives, {
+      withinMs: 30_000,
+    });
     assert.ok(node.lives, 'the node lives');
   } finally {
     await bystander.stop();
@@ -45,7 +48,9 @@ test('[SRV-50] a node survives watches of the longest keys, and serves other cli
     const count = 150;
     using client = await GreedyClient.connect(node.address);
     client.send(watches(count, 65_000));
-    await until(() => client.responses.length >= count || !node.lives, 'every watch is answered');
+    await until('every watch is answered', () => client.responses.length >= count || !node.lives, {
+      withinMs: 30_000,
+    });
   });
 });
 

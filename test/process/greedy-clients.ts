@@ -2,7 +2,6 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectTcp, type Socket } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { connect, type ConnectOptions, type HoldfastClient } from '../../src/client/index.ts';
 import {
@@ -20,6 +19,7 @@ import {
   PROTOCOL_VERSION,
   receiveFrames,
 } from '../../src/wire/index.ts';
+import { until } from '../support/until.ts';
 import type { Report, SmallOptions } from './small-node.ts';
 
 const PATIENCE_MS = 30_000;
@@ -30,18 +30,6 @@ const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 function setTimer(delayMs: number, callback: () => void): () => void {
   const timer = setTimeout(callback, delayMs);
   return () => clearTimeout(timer);
-}
-
-export async function until(
-  holds: () => boolean,
-  what: string,
-  patienceMs: number = PATIENCE_MS,
-): Promise<void> {
-  const deadline = performance.now() + patienceMs;
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`waited ${patienceMs} ms for ${what}`);
-    await sleep(5);
-  }
 }
 
 type Reported = Partial<{ address: string; line: string; report: Report }>;
@@ -68,7 +56,9 @@ export class SmallNode implements AsyncDisposable {
   static async start(heapMiB: number, options: readonly SmallOptions[] = [{}]): Promise<SmallNode> {
     const node = new SmallNode(heapMiB, options);
     try {
-      await until(() => node.address !== '' || !node.lives, 'the node to start');
+      await until('the node to start', () => node.address !== '' || !node.lives, {
+        withinMs: 30_000,
+      });
     } catch (error) {
       // This process could not end while its child runs.
       node.#process.kill();
@@ -89,7 +79,9 @@ export class SmallNode implements AsyncDisposable {
   async report(wish: 'report' | 'lead' | 'time' = 'report'): Promise<Report> {
     this.#report = undefined;
     if (this.lives) this.#process.send(wish);
-    await until(() => this.#report !== undefined || !this.lives, 'an answer of the node');
+    await until('an answer of the node', () => this.#report !== undefined || !this.lives, {
+      withinMs: 30_000,
+    });
     if (this.#report === undefined) throw new Error('the node is dead');
     return this.#report;
   }

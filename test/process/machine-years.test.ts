@@ -13,10 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { statusOf } from 'holdfast/client';
 import { connect, FileLogStore, restoreBackup, saveBackup } from 'holdfast';
 import type { HoldfastClient } from 'holdfast';
+import { freePorts } from '../support/ports.ts';
 import type { LedgerOptions } from './ledger-node.ts';
 import { compoundDebts, ledgerOf, type Edition } from './ledger.ts';
 

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, defineStateMachine } from '../../src/index.ts';
 import { runCli, startCli, type RunningCli } from '../cli/run-cli.ts';
+import { freePorts } from '../support/ports.ts';
 import type { ExitingNodeOptions } from './exiting-node.ts';
 
 const IDS = ['a', 'b', 'c'];

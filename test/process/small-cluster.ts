@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { connect as connectTcp, createServer, type AddressInfo, type Socket } from 'node:net';
+import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { connect, type ConnectOptions, type HoldfastClient } from '../../src/client/index.ts';
 import type { ServiceLimits } from '../../src/index.ts';
-import { Bystander, SmallNode, until } from './greedy-clients.ts';
+import { freePorts } from '../support/ports.ts';
+import { until } from '../support/until.ts';
+import { Bystander, SmallNode } from './greedy-clients.ts';
 
 const HEAP_MIB = 256;
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
@@ -34,14 +36,6 @@ const pem = (file: string): string => readFileSync(new URL(`${file}.pem`, FIXTUR
 
 function tlsOf(name: string): { ca: string; cert: string; key: string } {
   return { ca: pem('ca'), cert: pem(name), key: pem(name) };
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return ports;
 }
 
 export class SmallCluster implements AsyncDisposable {
@@ -144,7 +138,9 @@ export class SmallCluster implements AsyncDisposable {
     try {
       await work();
       const { served } = bystander;
-      await until(() => bystander.served > served || !this.leader.lives, 'the other client');
+      await until('the other client', () => bystander.served > served || !this.leader.lives, {
+        withinMs: 30_000,
+      });
       const { role, term } = await this.leader.report();
       assert.deepEqual({ role, term }, { role: 'leader', term: before.term });
       await this.put('newcomer', 'is served');

@@ -9,8 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freeRange } from '../../dist/jepsen-lite/real/process-cluster.js';
 import { connect } from 'holdfast';
 import { blocksOf } from '../../dist/test/docs/pages.js';
+import { untilWith } from '../../dist/test/support/until.js';
 
-const PATIENCE_MS = 120_000;
+/** The limit only ends a run that hangs. */
+export const until = untilWith({ withinMs: 120_000, everyMs: 50 });
+
 const WRITE_EVERY_MS = 100;
 const takenRanges = new Set();
 
@@ -39,15 +42,6 @@ export function listing(page, mark, replaced = {}) {
     text = text.replace(from, to);
   }
   return text;
-}
-
-/** Returns the first truthy result of `look`. The limit only ends a run that hangs. */
-export async function until(what, look) {
-  for (const untilMs = performance.now() + PATIENCE_MS; ; await sleep(50)) {
-    const found = await look();
-    if (found) return found;
-    assert.ok(performance.now() < untilMs, `waited in vain until ${what}`);
-  }
 }
 
 /** Sends a request on a connection of its own. Resolves to undefined if that fails. */

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'holdfast';
+import { until } from '../../dist/test/support/until.js';
 import { callSteadily, shared, tally, trust } from './common.mjs';
 import { startDns } from './dns.mjs';
 import { idleMsWithin } from './idle-time.mjs';
@@ -79,7 +80,7 @@ async function step(name, work) {
 
 async function killLeader() {
   const leader = () => service.staying.find(({ status }) => status?.isLeader);
-  while (leader() === undefined) await sleep(50);
+  await until('a leader', leader, { withinMs: 120_000, everyMs: 50 });
   await service.stop(leader(), 'SIGKILL');
   await service.start();
 }

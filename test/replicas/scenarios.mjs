@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { inPackage } from '../../dist/test/docs/compile.js';
-import { freeAddresses } from '../../dist/test/embed/support/cluster.js';
+import { freeAddresses } from '../../dist/test/support/ports.js';
 import { shared } from './common.mjs';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';

@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
+import { until } from '../support/until.ts';
 import { hasEnded } from './processes.ts';
 
 /** A hanging suite has a child that ignores SIGTERM, and ends by itself after two minutes. */
@@ -136,7 +136,9 @@ describe('.ci/run', { concurrency: true, skip }, () => {
     test(`${signal} ends all lanes`, async () => {
       const hangs = { HANGS: 'test:compat test:deploy test:simulated' };
       const { code, output, calls } = await run([], hangs, async (script, children) => {
-        while (children().length < 3 && script.exitCode === null) await sleep(20);
+        await until('three suites hang', () => children().length >= 3 || script.exitCode !== null, {
+          withinMs: 60_000,
+        });
         script.kill(signal);
       });
       assert.equal(code, 1);

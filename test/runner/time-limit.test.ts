@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../support/until.ts';
 import { hasEnded } from './processes.ts';
 
 /** If the runner fails to kill a process, that process ends by itself after this time. */
@@ -146,7 +146,11 @@ describe('a run that ends before the time limit', { concurrency: true }, () => {
     const ignores = `process.on('SIGTERM', () => {});
       test('blocks', () => { writeFileSync('begun', ''); block(); });`;
     const { code, reports } = await run({ 'process/a': ignores }, '0', async (runner, root) => {
-      while (!existsSync(join(root, 'begun')) && runner.exitCode === null) await sleep(20);
+      await until(
+        'the test begins',
+        () => existsSync(join(root, 'begun')) || runner.exitCode !== null,
+        { withinMs: LIFETIME_MS },
+      );
       runner.kill('SIGTERM');
     });
     assert.deepEqual([code, reports], [1, [['running test/process/a.test.ts > blocks']]]);

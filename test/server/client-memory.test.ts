@@ -11,7 +11,8 @@ import {
 import type { FencingToken, SessionId } from '../../src/registry/index.ts';
 import { encodeFrame, FrameKind } from '../../src/wire/index.ts';
 import type { ServiceLimits } from '../../src/server/index.ts';
-import { NetworkClient, NetworkService, until } from './support/network.ts';
+import { until } from '../support/until.ts';
+import { NetworkClient, NetworkService } from './support/network.ts';
 import { put } from './support/registry.ts';
 import { delivered, TestService } from './support/service.ts';
 
@@ -40,7 +41,7 @@ async function serviceWithBig(limits: Partial<ServiceLimits>): Promise<NetworkSe
 }
 
 async function asked(service: NetworkService, count: number): Promise<void> {
-  await until(() => service.node.status().pendingCommands >= count, `${count} requests arrive`);
+  await until(`${count} requests arrive`, () => service.node.status().pendingCommands >= count);
   service.node.turn();
 }
 
@@ -65,10 +66,10 @@ test('[SRV-39] a client that reads is sent all it asked for, however much that i
   await asked(service, MANY);
   const [server] = service.accepted;
   let most = 0;
-  await until(() => {
+  await until('everything is answered', () => {
     most = Math.max(most, server?.writableLength ?? 0);
     return client.responses.length === MANY;
-  }, 'everything is answered');
+  });
   assert.ok(client.responses.every(({ type }) => type === 'ok'));
   assert.ok(most < limits.maxOutputBytes, `${most} bytes waited`);
 });
@@ -119,7 +120,7 @@ async function mostAtOnce(
   };
   say(client);
   client.send({ type: 'status', id: 9999 });
-  await until(() => client.of(9999).length === 1, 'everything is answered');
+  await until('everything is answered', () => client.of(9999).length === 1);
   return most;
 }
 
@@ -145,7 +146,7 @@ test('[SRV-34] a client that takes no responses is disconnected, and others go o
   await using service = await serviceWithBig(limits);
   using other = await NetworkClient.connect(service);
   using stuck = await stuckClient(service);
-  await until(() => service.service.clients === 1, 'the client has disconnected');
+  await until('the client has disconnected', () => service.service.clients === 1);
   assert.ok(
     rejectedFor(
       service,
@@ -153,7 +154,7 @@ test('[SRV-34] a client that takes no responses is disconnected, and others go o
     ),
   );
   other.send({ type: 'status', id: 1 });
-  await until(() => other.of(1).length === 1, 'the other client is answered');
+  await until('the other client is answered', () => other.of(1).length === 1);
   assert.equal(stuck.responses.length, 0);
 });
 
@@ -163,7 +164,7 @@ test('[SRV-34] so is one that sends part of a request and then nothing', async (
   const query = new Uint8Array(BIG_BYTES);
   const frame = encodeFrame(REQUEST_FRAME, encodeRequest(get(1, query)));
   client.socket.write(frame.subarray(0, BIG_BYTES / 2));
-  await until(() => client.closed, 'the client has disconnected');
+  await until('the client has disconnected', () => client.closed);
   assert.ok(rejectedFor(service, /sent only part of a request/));
 });
 
@@ -195,7 +196,7 @@ test('[SRV-49] clients over the limits, in total or per address, get the reason'
     await assert.rejects(NetworkClient.connect(service), /overloaded/);
     assert.equal(service.log.length, 1, 'one line for both');
     first.socket.destroy();
-    await until(() => service.service.clients === 1, 'one has left');
+    await until('one has left', () => service.service.clients === 1);
     using third = await NetworkClient.connect(service);
     assert.ok(!second.closed && !third.closed);
   }

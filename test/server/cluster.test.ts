@@ -10,8 +10,8 @@ import {
   type Response,
 } from '../../src/protocol/index.ts';
 import { startServer, type RunningServer } from '../../src/server/index.ts';
+import { until } from '../support/until.ts';
 import { Asker, occupyPort, TestCluster } from './support/cluster.ts';
-import { until } from './support/network.ts';
 import { put, putResult } from './support/registry.ts';
 
 const PATIENCE = { timeoutMs: 10_000 };
@@ -61,10 +61,10 @@ test('[SRV-40] any node takes writes, reads and watches, and says who leads', as
   const writer = new Asker(first!);
   const reader = new Asker(second!);
   const watch = reader.send(WATCH_ALL);
-  await until(() => reader.of(watch).length === 1, 'the watch starts');
+  await until('the watch starts', () => reader.of(watch).length === 1);
   const revision = await write(writer, 'a', 'by a follower');
   assert.equal(await read(reader, 'a'), 'by a follower');
-  await until(() => revisionsOf(reader.of(watch)).includes(revision), 'the watch sees it');
+  await until('the watch sees it', () => revisionsOf(reader.of(watch)).includes(revision));
   const notices = writer.responses.filter((response) => response.type === 'leader');
   assert.equal(notices.at(-1)?.address, leader.address);
 
@@ -83,7 +83,7 @@ test('[SRV-41] when the leader stops, others serve on and their watches miss not
   const atLeader = new Asker(leader);
   const watch = asker.send(WATCH_ALL);
   const ending = atLeader.send(WATCH_ALL);
-  await until(() => asker.of(watch).length > 0 && atLeader.of(ending).length > 0, 'both start');
+  await until('both start', () => asker.of(watch).length > 0 && atLeader.of(ending).length > 0);
   const roles: string[] = [];
   const watching = leader.service.openChannel({
     response: ({ type }) => void (type === 'watchEnded' && roles.push(leader.node.status().role)),
@@ -97,17 +97,16 @@ test('[SRV-41] when the leader stops, others serve on and their watches miss not
   assert.match(ended.message, /resume the watch at another/);
   assert.equal(roles.length, 1);
   assert.notEqual(roles[0], 'stopped', 'watches end while the node still hands over');
-  await until(() => atLeader.closedFor !== undefined, 'its channels are closed');
+  await until('its channels are closed', () => atLeader.closedFor !== undefined);
   const next = await cluster.leader();
   assert.notEqual(next.node.id, leader.node.id);
   const last = await write(asker, 'a', '2');
-  await until(() => revisionsOf(asker.of(watch)).includes(last), 'the watch goes on');
+  await until('the watch goes on', () => revisionsOf(asker.of(watch)).includes(last));
   assert.deepEqual(revisionsOf(asker.of(watch)), [2, 3]);
   assert.equal(await leader.stopped, undefined);
 
-  await until(
-    () => asker.responses.some((one) => one.type === 'leader' && one.address === next.address),
-    'clients are told of the new leader',
+  await until('clients are told of the new leader', () =>
+    asker.responses.some((one) => one.type === 'leader' && one.address === next.address),
   );
 });
 
@@ -119,7 +118,7 @@ test('[SRV-42] transfers and membership changes can be asked of any node', async
   const to = target!.node.id;
   const moved = await asker.ask({ type: 'transfer', ...PATIENCE, to });
   assert.equal(moved.type, 'ok', JSON.stringify(moved));
-  await until(() => other!.node.status().leader === to, 'the target leads');
+  await until('the target leads', () => other!.node.status().leader === to);
   const change = { type: 'add', id: 'd', address: '127.0.0.1:1', promote: false } as const;
   const added = await asker.ask({ type: 'member', ...PATIENCE, change });
   assert.equal(added.type, 'ok', JSON.stringify(added));
@@ -137,14 +136,14 @@ test('[WATCH-65] a node that restores a snapshot serves watches out of its histo
   for (let i = 0; i < 20; i++) await write(writer, 'a', String(i));
   await cluster.stop(lagging);
   for (let i = 20; i < 400; i++) await write(writer, 'a', String(i));
-  await until(() => leader.node.status().firstIndex > 100, 'the log is compacted');
+  await until('the log is compacted', () => leader.node.status().firstIndex > 100);
   const restarted = await cluster.run(lagging);
   const asker = new Asker(restarted);
   const watch = asker.send({ ...WATCH_ALL, from: 1 });
   const { node } = restarted;
-  await until(() => node.status().snapshotIndex > 100, 'it restores a snapshot');
+  await until('it restores a snapshot', () => node.status().snapshotIndex > 100);
   const last = await write(asker, 'a', 'last');
-  await until(() => revisionsOf(asker.of(watch)).includes(last), 'the watch gets there');
+  await until('the watch gets there', () => revisionsOf(asker.of(watch)).includes(last));
   assert.deepEqual(
     revisionsOf(asker.of(watch)),
     Array.from({ length: last }, (_, i) => i + 1),
@@ -201,7 +200,7 @@ test('[SRV-46] waiting for the initial members can be aborted', async () => {
     signal: controller.signal,
     log: (_level, line) => lines.push(line),
   });
-  await until(() => lines.some((line) => line.includes('waiting for b')), 'it waits');
+  await until('it waits', () => lines.some((line) => line.includes('waiting for b')));
   controller.abort();
   await assert.rejects(starting, { code: 'aborted' });
   await assert.rejects(

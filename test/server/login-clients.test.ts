@@ -13,8 +13,8 @@ import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
 import { systemClientEnvironment } from '../../src/client/time/environment.ts';
 import { decodeResult } from '../../src/protocol/index.ts';
 import type { LoginMethod, Revision, RightsCommand } from '../../src/registry/index.ts';
+import { until } from '../support/until.ts';
 import { Asker, TestCluster } from './support/cluster.ts';
-import { until } from './support/network.ts';
 import { encoded } from './support/registry.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
@@ -33,7 +33,7 @@ before(async () => {
     tls: { ca, cert: pem(id), key: pem(id), clientCertificates: 'optional' },
   }));
   const { registry } = await cluster.leader();
-  await until(() => registry.view.level === NEWEST_LEVEL, 'the level is the newest');
+  await until('the level is the newest', () => registry.view.level === NEWEST_LEVEL);
   const ops = { id: 0, name: 'ops', roles: [ROOT_ROLE], maxSessions: 0, writesPerSecond: 0 };
   user = await change({ type: 'putUser', at: ANY, user: ops });
   password = await putLogin(await passwordLogin('first'));
@@ -88,10 +88,10 @@ test('[API-526] a client logs in at each leader, and hashes its password once', 
   await one.registry.put('a', '1');
   const first = (await cluster.leader()).node.id;
   await one.transfer();
-  await until(() => {
+  await until('another node leads', () => {
     const leaders = [...cluster.servers.values()].map(({ node }) => node.status().leader);
     return leaders.every((id) => id !== undefined && id !== first);
-  }, 'another node leads');
+  });
   await one.registry.put('a', '2');
   assert.equal(await textOf(one, 'a'), '2');
   assert.equal(asked, 1);

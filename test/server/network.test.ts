@@ -17,7 +17,8 @@ import {
   FIRST_CLIENT_PROTOCOL_VERSION,
 } from '../../src/wire/index.ts';
 import { PacedRequests } from '../../src/connections/paced-requests.ts';
-import { NetworkClient, NetworkService, until } from './support/network.ts';
+import { until } from '../support/until.ts';
+import { NetworkClient, NetworkService } from './support/network.ts';
 import { put } from './support/registry.ts';
 
 const GET_BIG = encodeQuery({ type: 'get', key: 'big' });
@@ -30,7 +31,7 @@ function get(id: number): Request {
 
 /** Waits until the server has passed its requests to the fake node, and then runs that node. */
 async function asked(service: NetworkService, count: number): Promise<void> {
-  await until(() => service.node.status().pendingCommands >= count, `${count} requests arrive`);
+  await until(`${count} requests arrive`, () => service.node.status().pendingCommands >= count);
   service.node.turn();
 }
 
@@ -55,7 +56,7 @@ test('[SRV-30] a client is welcomed, and the responses of one turn share one wri
   const requests = Array.from({ length: 100 }, (_, i): Request => get(i + 1));
   client.send(...requests);
   await asked(service, 100);
-  await until(() => client.responses.length === 100, 'all answers come');
+  await until('all answers come', () => client.responses.length === 100);
   assert.equal(writes, 1);
   assert.ok(client.responses.every((response) => response.type === 'ok'));
 });
@@ -73,7 +74,7 @@ test('[SRV-62] many requests that arrive together are handled in several turns',
   const steps = [...seen].map((pending, i, all) => pending - (all[i - 1] ?? 0));
   assert.ok(Math.max(...steps) <= 2048, `requests in each turn: ${steps.join(', ')}`);
   service.node.turn();
-  await until(() => client.responses.length === count, 'all answers come');
+  await until('all answers come', () => client.responses.length === count);
   const ids = client.responses.map((response) => response.id);
   assert.deepEqual(
     ids,
@@ -99,7 +100,7 @@ test('[SRV-62] a client that sends few requests at a time is not counted', async
   using client = await NetworkClient.connect(service);
   for (let id = 1; id <= 100; id++) {
     client.send({ type: 'status', id });
-    await until(() => client.responses.length === id, 'the answer comes');
+    await until('the answer comes', () => client.responses.length === id);
   }
   assert.equal(counted.mock.callCount(), 0);
 });
@@ -115,14 +116,14 @@ test('[SRV-70] a client is shown that its long request arrives', async () => {
   const sendPart = async (): Promise<void> => {
     const arrived = service.accepted[0]!.bytesRead;
     client.socket.write(bytes.subarray(sent, (sent += 200_000)));
-    await until(() => service.accepted[0]!.bytesRead >= arrived + 200_000, 'the part arrives');
+    await until('the part arrives', () => service.accepted[0]!.bytesRead >= arrived + 200_000);
   };
   await sendPart();
-  await until(() => signs() === before + 1, 'it is answered');
+  await until('it is answered', () => signs() === before + 1);
   await sendPart();
   service.unseenMs = 500;
   await sendPart();
-  await until(() => signs() === before + 2, 'half a second later there is another sign');
+  await until('half a second later there is another sign', () => signs() === before + 2);
 });
 
 const GARBAGE: readonly (readonly [name: string, bytes: Uint8Array, reason: RegExp])[] = [
@@ -155,10 +156,10 @@ for (const [name, bytes, reason] of GARBAGE) {
     using healthy = await NetworkClient.connect(service);
     using bad = await NetworkClient.connect(service);
     bad.socket.write(bytes);
-    await until(() => bad.closed, 'the bad connection is closed');
-    await until(() => service.log.some((line) => reason.test(line)), `${reason} is logged`);
+    await until('the bad connection is closed', () => bad.closed);
+    await until(`${reason} is logged`, () => service.log.some((line) => reason.test(line)));
     healthy.send({ type: 'status', id: 5 });
-    await until(() => healthy.of(5).length === 1, 'the healthy client is answered');
+    await until('the healthy client is answered', () => healthy.of(5).length === 1);
     assert.equal(service.service.clients, 1);
   });
 }
@@ -167,11 +168,11 @@ test('[LEVEL-4] a request of a later release gets a response; the connection sta
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);
   client.socket.write(frame(Uint8Array.of(CLIENT_PROTOCOL_VERSION, 99, 7)));
-  await until(() => client.of(7).length === 1, 'the request is answered');
+  await until('the request is answered', () => client.of(7).length === 1);
   const [response] = client.of(7);
   assert.equal(response?.type === 'error' && response.code, 'wrong-version');
   client.send({ type: 'status', id: 8 });
-  await until(() => client.of(8).length === 1, 'the next one too');
+  await until('the next one too', () => client.of(8).length === 1);
 });
 
 test('[SRV-63] a node that applies its log sends network clients to other nodes', async () => {
@@ -181,7 +182,7 @@ test('[SRV-63] a node that applies its log sends network clients to other nodes'
   using client = await NetworkClient.connect(service);
   client.send({ ...get(1), consistency: 'linearizable' } as Request, get(2));
   await asked(service, 1);
-  await until(() => client.responses.length === 2, 'both are answered');
+  await until('both are answered', () => client.responses.length === 2);
   const [rejected, responded] = client.responses;
   assert.ok(rejected?.type === 'error' && rejected.id === 1);
   assert.equal(
@@ -198,7 +199,7 @@ test('[REPLICA-116] a node that is behind and knows no leader reports the latter
   service.node.isBehind = true;
   using client = await NetworkClient.connect(service);
   client.send({ ...get(1), consistency: 'linearizable' } as Request);
-  await until(() => client.of(1).length === 1, 'a response');
+  await until('a response', () => client.of(1).length === 1);
   const [rejected] = client.of(1);
   assert.equal(rejected?.type === 'error' && rejected.code, 'no-leader');
 });
@@ -207,7 +208,7 @@ test('[SRV-32] using a request id twice ends the connection', async () => {
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);
   client.send(get(1), get(1));
-  await until(() => client.closed, 'the connection is closed');
+  await until('the connection is closed', () => client.closed);
   assert.ok(service.log.some((line) => line.includes('request id 1 is in use already')));
 });
 
@@ -226,12 +227,12 @@ test('[SRV-33] a client that does not read is not read from; others continue', a
   assert.ok(server.isPaused());
   slow.send(get(101));
   other.send({ type: 'status', id: 1 });
-  await until(() => other.of(1).length === 1, 'the other client is answered');
+  await until('the other client is answered', () => other.of(1).length === 1);
   assert.ok(server.isPaused());
   assert.equal(service.node.status().pendingCommands, 0, 'the last request was not read');
   slow.socket.resume();
   await asked(service, 1);
-  await until(() => slow.responses.length === 101, 'everything is answered');
+  await until('everything is answered', () => slow.responses.length === 101);
 });
 
 test('[SRV-35] a watch over a socket waits for its client and leaves no gap', async () => {
@@ -239,14 +240,14 @@ test('[SRV-35] a watch over a socket waits for its client and leaves no gap', as
   await using service = await NetworkService.start({ service: limits });
   using client = await NetworkClient.connect(service);
   client.send({ type: 'watch', id: 1, start: '', end: undefined, from: 1, filter: UNFILTERED });
-  await until(() => client.of(1).length === 1, 'the watch starts');
+  await until('the watch starts', () => client.of(1).length === 1);
   client.socket.pause();
   const server = service.accepted[0]!;
   for (let i = 0; i < 100; i++) {
     service.node.apply(put('big', new Uint8Array(500_000)));
     service.node.turn();
     service.schedule.drain();
-    await until(() => true, 'writes leave');
+    await until('writes leave', () => true);
   }
   // Without falling behind, 100 MB would be waiting in the server.
   assert.ok(server.writableLength < 5_000_000, `${server.writableLength} bytes wait`);
@@ -259,10 +260,10 @@ test('[SRV-35] a watch over a socket waits for its client and leaves no gap', as
           ? decodeEvents(response.payload).map((one): number => one.revision)
           : [],
       );
-  await until(() => {
+  await until('everything arrives', () => {
     service.schedule.drain();
     return seen().length === 100;
-  }, 'everything arrives');
+  });
   assert.deepEqual(
     seen(),
     Array.from({ length: 100 }, (_, i) => i + 1),
@@ -273,9 +274,9 @@ test('[SRV-36] when a client goes, its watches go with it', async () => {
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);
   client.send({ type: 'watch', id: 1, start: '', end: undefined, from: 1, filter: UNFILTERED });
-  await until(() => client.of(1).length === 1, 'the watch starts');
+  await until('the watch starts', () => client.of(1).length === 1);
   client.socket.destroy();
-  await until(() => service.service.clients === 0, 'the server notices');
+  await until('the server notices', () => service.service.clients === 0);
   service.node.apply(put('a', 'x'));
   service.node.turn();
   assert.deepEqual(service.log, []);
@@ -287,7 +288,7 @@ test('[SRV-37] a response that fits in no frame is an error, not silence', async
   using client = await NetworkClient.connect(service);
   client.send(get(1));
   await asked(service, 1);
-  await until(() => client.of(1).length === 1, 'the answer comes');
+  await until('the answer comes', () => client.of(1).length === 1);
   const [response] = client.of(1);
   assert.equal(response?.type, 'error');
   assert.equal(response.code, 'too-large');
@@ -304,9 +305,9 @@ test('[SRV-38] closing completes open requests and then ends the connections', a
     from: 1,
     filter: UNFILTERED,
   });
-  await until(() => client.of(2).length === 1, 'the watch starts');
+  await until('the watch starts', () => client.of(2).length === 1);
   service.service.close();
-  await until(() => client.closed, 'the connection ends');
+  await until('the connection ends', () => client.closed);
   assert.equal(client.of(1)[0]?.type, 'error');
   assert.equal(client.of(2)[1]?.type, 'watchEnded');
 });

@@ -5,7 +5,8 @@ import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { encodeQuery, type Request } from '../../src/protocol/index.ts';
 import { decodeResult } from '../../src/registry/index.ts';
 import { resultOf } from '../registry/rig.ts';
-import { NetworkClient, NetworkService, until } from './support/network.ts';
+import { until } from '../support/until.ts';
+import { NetworkClient, NetworkService } from './support/network.ts';
 import { put } from './support/registry.ts';
 
 const LONG_KEY = 'k'.repeat(100_000);
@@ -21,10 +22,10 @@ for (const readsErrorFields of [false, true]) {
     service.node.registry.levelRaised(NEWEST_LEVEL, { index: 0, term: 1, time: 0 });
     using client = await NetworkClient.connect(service, { readsErrorFields });
     client.send(...REQUESTS);
-    await until(() => {
+    await until('the responses come', () => {
       service.node.turn();
       return REQUESTS.every(({ id }) => client.of(id).length > 0);
-    }, 'the responses come');
+    });
     for (const response of REQUESTS.flatMap(({ id }) => client.of(id))) {
       assert.ok(response.type === 'ok', JSON.stringify(response));
       const { code, fields } = resultOf(decodeResult(response.payload), 'error');

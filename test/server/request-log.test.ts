@@ -11,7 +11,8 @@ import {
   type RegistryCommand,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { NetworkClient, NetworkService, until } from './support/network.ts';
+import { until } from '../support/until.ts';
+import { NetworkClient, NetworkService } from './support/network.ts';
 import { encoded, put } from './support/registry.ts';
 import { delivered, TestService } from './support/service.ts';
 
@@ -171,9 +172,9 @@ test('[WHO-4] the log names a client by program, host, pid and address', async (
   const program = { name: 'report.js', host: 'web-1', pid: 17 };
   const client = await NetworkClient.connect(server, { program });
   client.send({ type: 'transfer', id: 1, timeoutMs: 0, to: '' });
-  await until(() => client.responses.length > 0, 'an answer');
+  await until('an answer', () => client.responses.length > 0);
   client.socket.destroy();
-  await until(() => server.log.length === 3, 'the end in the log');
+  await until('the end in the log', () => server.log.length === 3);
   const lines = server.log.map((line) => line.replace(/127\.0\.0\.1:\d+/, 'ADDRESS'));
   const named = 'report.js on web-1 (pid 17, ADDRESS)';
   assert.deepEqual(lines, [

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UNFILTERED, type Request } from '../../src/protocol/index.ts';
 import type { FencingToken, SessionId } from '../../src/registry/index.ts';
-import { NetworkClient, NetworkService, until } from './support/network.ts';
+import { until } from '../support/until.ts';
+import { NetworkClient, NetworkService } from './support/network.ts';
 
 const LONG = 'k'.repeat(70_000);
 const WATCH = { type: 'watch', id: 1, start: 'a', end: 'b', from: 1, filter: UNFILTERED } as const;
@@ -36,7 +37,7 @@ test('[CONN-8] a request that breaks a rule gets an error, and its connection st
   using client = await NetworkClient.connect(service);
   for (const [i, [request, rule]] of BROKEN.entries()) {
     client.send({ ...request, id: i + 1 });
-    await until(() => client.of(i + 1).length > 0, `the response to ${rule}`);
+    await until(`the response to ${rule}`, () => client.of(i + 1).length > 0);
     const [response] = client.of(i + 1);
     assert.ok(response?.type === 'error' && response.outcome === 'not-applied', `${rule}`);
     assert.match(`${response.code}: ${response.message}`, rule);

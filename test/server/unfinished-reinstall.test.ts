@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { RunningServer } from '../../src/server/index.ts';
+import { until } from '../support/until.ts';
 import { TestCluster } from './support/cluster.ts';
-import { until } from './support/network.ts';
 
 const PATIENCE = { timeoutMs: 10_000 };
 
@@ -15,11 +15,11 @@ async function followerOf(cluster: TestCluster): Promise<RunningServer> {
 
 /** Waits until the node is a voter again, on a new store. */
 async function votesAnew(cluster: TestCluster, id: NodeId, storeId: string): Promise<void> {
-  await until(() => {
+  await until(`${id} votes on another store`, () => {
     const { membership, role, storeId: now } = cluster.servers.get(id)!.node.status();
     // While it replays the log, an old membership may list it as a voter.
     return now !== storeId && role !== 'joining' && membership!.voters.includes(id);
-  }, `${id} votes on another store`);
+  });
 }
 
 test('[TREE-54] a node that only stood down goes on and is filled anew', async () => {

@@ -17,7 +17,7 @@ function* walk(directory: string): Iterable<string> {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);
     if (entry.isDirectory()) yield* walk(path);
-    else if (entry.name.endsWith('.ts')) yield path;
+    else yield path;
   }
 }
 
@@ -29,10 +29,11 @@ function withoutComments(text: string): string {
 }
 
 /** Every source file; the tests run with the tree's root as working directory. */
-export function sourceFiles(): SourceFile[] {
+export function sourceFiles(endings: readonly string[] = ['.ts']): SourceFile[] {
   const present = new Set(readdirSync('.'));
   return ROOTS.filter((root) => present.has(root))
     .flatMap((root) => [...walk(root)])
+    .filter((path) => endings.some((ending) => path.endsWith(ending)))
     .map((path) => {
       const text = readFileSync(path, 'utf8');
       const code = withoutComments(text).split('\n');

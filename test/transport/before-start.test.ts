@@ -4,8 +4,9 @@ import type { Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { TcpTransport } from '../../src/transport/index.ts';
 import { decodeHelloReply } from '../../src/wire/index.ts';
+import { until } from '../support/until.ts';
 import { QUICK_LIMITS, TcpTestNetwork } from './support/networks.ts';
-import { eventually, identityOf, nodeId, Recorder, systemEnvironment } from './support/recorder.ts';
+import { identityOf, nodeId, Recorder, systemEnvironment } from './support/recorder.ts';
 import { clientHello, Rogue } from './support/rogue.ts';
 
 const ends: (() => unknown)[] = [];
@@ -37,12 +38,12 @@ test('[NET-51] before the start, probes are served, and others are asked to retr
   const probes: Socket[] = [];
   const transport = transportAt(0, probes);
   transport.listenEarly();
-  await eventually('it listens', () => !transport.address().endsWith(':0'));
+  await until('it listens', () => !transport.address().endsWith(':0'));
   const address = transport.address();
   speaking(address).send('GET /livez HTTP/1.1\r\n\r\n');
-  await eventually('the probe is handed over', () => probes.length === 1);
+  await until('the probe is handed over', () => probes.length === 1);
   const client = speaking(address).send(clientHello());
-  await eventually('the client is turned away', () => client.closed);
+  await until('the client is turned away', () => client.closed);
   const reason = 'it is still opening its store';
   assert.deepEqual(decodeHelloReply(client.response()!), {
     type: 'refused',
@@ -54,13 +55,13 @@ test('[NET-51] before the start, probes are served, and others are asked to retr
   ends.push(() => network.closeAll());
   const peer = await network.start('b');
   peer.transport.setPeers(new Map([[nodeId('a'), address]]));
-  await eventually('the peer is told why', () => peer.recorder.noticed(/still opening its/) === 1);
+  await until('the peer is told why', () => peer.recorder.noticed(/still opening its/) === 1);
   assert.deepEqual(peer.recorder.seen, []);
 
   const recorder = new Recorder(identityOf('a', { address }));
   await transport.start(recorder);
   assert.equal(transport.address(), address);
-  await eventually('the peer is let in', () => recorder.hasSeen('b'));
+  await until('the peer is let in', () => recorder.hasSeen('b'));
 });
 
 test('[NET-51] the start listens again if the address was in use before it', async () => {

@@ -11,8 +11,9 @@ import {
   type TlsOptions,
 } from '../../src/transport/index.ts';
 import { makeToken } from '../../src/wire/index.ts';
+import { until } from '../support/until.ts';
 import { TcpTestNetwork, type TcpTestNode } from './support/networks.ts';
-import { eventually, heartbeat, nodeId } from './support/recorder.ts';
+import { heartbeat, nodeId } from './support/recorder.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
@@ -59,7 +60,7 @@ test('[NET-42] an outsider is no peer, though its certificate names it', async (
   const a = await start('a', { members: { a: {}, b: {} } });
   const web = await start('web', { members: { a: {} } });
   dial(web, a);
-  await eventually('it is told', () => web.recorder.noticed(/does not know 'web' as a member/) > 0);
+  await until('it is told', () => web.recorder.noticed(/does not know 'web' as a member/) > 0);
   assert.deepEqual(a.recorder.seen, []);
 });
 
@@ -67,9 +68,9 @@ test('[NET-42] a certificate that names another node is rejected by both sides',
   const a = await start('a', { members: { a: {}, b: {} } });
   const b = await start('b', { certificate: 'web', members: { a: {}, b: {} } });
   dial(a, b);
-  await eventually('a says why', () => a.recorder.noticed(/does not name 'b'/) > 0);
+  await until('a says why', () => a.recorder.noticed(/does not name 'b'/) > 0);
   dial(b, a);
-  await eventually('b is told', () => b.recorder.noticed(/rejected this node.*name 'b'/) > 0);
+  await until('b is told', () => b.recorder.noticed(/rejected this node.*name 'b'/) > 0);
   assert.deepEqual(a.recorder.seen, []);
 });
 
@@ -78,22 +79,22 @@ test('[NET-43] who joined while a node was away is let in on the word of others'
   const b = await start('b', { members: { a: {}, b: {}, d: {} } });
   const d = await start('d', { members: { a: {}, b: {}, d: {} } });
   dial(d, a);
-  await eventually('it is unknown', () => d.recorder.noticed(/does not know 'd'/) > 0);
+  await until('it is unknown', () => d.recorder.noticed(/does not know 'd'/) > 0);
   dial(a, b);
-  await eventually('it is let in', () => a.recorder.hasSeen('d'));
+  await until('it is let in', () => a.recorder.hasSeen('d'));
 });
 
 test('[NET-43] others that were connected all the time are asked for who is new', async () => {
   const a = await start('a', { members: { a: {}, b: {} } });
   const b = await start('b', { members: { a: {}, b: {} } });
   dial(a, b);
-  await eventually('they are connected', () => a.recorder.hasSeen('b'));
+  await until('they are connected', () => a.recorder.hasSeen('b'));
   const ids = ['a', 'b', 'd'].map(nodeId);
   const record = { address: b.address, storeId: '' };
   b.recorder.members = () => Object.fromEntries(ids.map((id) => [id, record]));
   const d = await start('d', { members: { a: {} } });
   dial(d, a);
-  await eventually('it is let in', () => a.recorder.hasSeen('d'));
+  await until('it is let in', () => a.recorder.hasSeen('d'));
 });
 
 test('[NET-44] a peer admitted before a node knew its cluster is verified again', async () => {
@@ -103,13 +104,13 @@ test('[NET-44] a peer admitted before a node knew its cluster is verified again'
   dial(a, d);
   dial(web, d);
   const both = (): boolean => d.recorder.hasSeen('a') && d.recorder.hasSeen('web');
-  await eventually('both are let in', both);
+  await until('both are let in', both);
   d.recorder.own = { ...d.recorder.own, clusterId: 'one' };
   d.recorder.members = () => ({ [nodeId('a')]: { address: a.address, storeId: '' } });
   web.transport.send(heartbeat('web', 'd', 1));
   a.transport.send(heartbeat('a', 'd', 2));
-  await eventually('one is heard', () => d.recorder.received.length > 0);
-  await eventually('one is told', () => web.recorder.noticed(/does not know 'web'/) > 0);
+  await until('one is heard', () => d.recorder.received.length > 0);
+  await until('one is told', () => web.recorder.noticed(/does not know 'web'/) > 0);
   assert.deepEqual(d.recorder.rounds(), [2]);
 });
 
@@ -119,15 +120,15 @@ test('[NET-52] a node that is being filled believes the member that let it in', 
   const web = await start('web', { members: { d: {} } });
   const d = await start('d', { members: { a: { isAssumed: true } } });
   dial(web, d);
-  await eventually('one is told', () => web.recorder.noticed(/does not know 'web'/) > 0);
+  await until('one is told', () => web.recorder.noticed(/does not know 'web'/) > 0);
   dial(a, d);
-  await eventually('it is let in', () => d.recorder.hasSeen('a'));
+  await until('it is let in', () => d.recorder.hasSeen('a'));
   const record = { address: c.address, storeId: '' };
   const ids = ['a', 'c', 'd'].map(nodeId);
   a.recorder.members = () => Object.fromEntries(ids.map((id) => [id, record]));
   dial(c, d);
   dial(d, a);
-  await eventually('others are let in on its word', () => d.recorder.hasSeen('c'));
+  await until('others are let in on its word', () => d.recorder.hasSeen('c'));
   assert.equal(a.recorder.seen.find(({ id }) => id === 'd')?.members, '');
   assert.equal(d.recorder.hasSeen('web'), false);
 });
@@ -141,12 +142,12 @@ test('[NET-52] peers from the peer list are reverified once the log names member
   ];
   dial(a, d);
   dial(b, d);
-  await eventually('both are let in', () => d.recorder.hasSeen('a') && d.recorder.hasSeen('b'));
+  await until('both are let in', () => d.recorder.hasSeen('a') && d.recorder.hasSeen('b'));
   d.recorder.members = () => ({ [nodeId('a')]: { address: a.address, storeId: '' } });
   b.transport.send(heartbeat('b', 'd', 1));
   a.transport.send(heartbeat('a', 'd', 2));
-  await eventually('one is heard', () => d.recorder.received.length > 0);
-  await eventually('one is told', () => b.recorder.noticed(/does not know 'b'/) > 0);
+  await until('one is heard', () => d.recorder.received.length > 0);
+  await until('one is told', () => b.recorder.noticed(/does not know 'b'/) > 0);
   assert.deepEqual(d.recorder.rounds(), [2]);
 });
 
@@ -157,9 +158,9 @@ test('[NET-45] a token that ran out counts for the store that joined with it', a
   const a = await start('a', { members: { a: {}, d: { storeId: 'store-d' } } });
   const d = await start('d', { certificate: 'web', members: { a: {}, b: {} }, tls: { joinToken } });
   dial(d, a, other);
-  await eventually('the one lets it in', () => a.recorder.hasSeen('d'));
+  await until('the one lets it in', () => a.recorder.hasSeen('d'));
   assert.equal(a.recorder.noticed(/'d' still needs its join token.*before a leaves/), 1);
-  await eventually('the other does not', () => other.recorder.noticed(/valid for an hour/) > 0);
+  await until('the other does not', () => other.recorder.noticed(/valid for an hour/) > 0);
 });
 
 test('[NET-46] by the rule `address`, a certificate names the host on record', async () => {
@@ -171,8 +172,8 @@ test('[NET-46] by the rule `address`, a certificate names the host on record', a
   ];
   dial(b, a);
   dial(c, a);
-  await eventually('b is let in', () => a.recorder.hasSeen('b'));
-  await eventually('c is told', () => c.recorder.noticed(/name the host of c.example:1/) > 0);
+  await until('b is let in', () => a.recorder.hasSeen('b'));
+  await until('c is told', () => c.recorder.noticed(/name the host of c.example:1/) > 0);
   assert.equal(a.recorder.hasSeen('c'), false);
 });
 
@@ -183,18 +184,15 @@ test('[NET-50] by the rule `address`, a host in the peer list will do, too', asy
   const other = await start('d', { tls, members: { b: { ...old, listed: 'd.example:1' } } });
   const b = await start('b', { members: { a: {}, d: {} } });
   dial(b, a, other);
-  await eventually('it is let in', () => a.recorder.hasSeen('b'));
-  await eventually('another is not', () => b.recorder.noticed(/name the host of b.example:1/) > 0);
+  await until('it is let in', () => a.recorder.hasSeen('b'));
+  await until('another is not', () => b.recorder.noticed(/name the host of b.example:1/) > 0);
 });
 
 test('[NET-47] a peer that is reached at no address is rejected', async () => {
   const [a, b] = [await network.start('a'), await network.start('b')];
   b.recorder.own = { ...b.recorder.own, address: 'nonsense' };
   dial(b, a);
-  await eventually(
-    'it is told',
-    () => b.recorder.noticed(/address of a node must be host:port/) > 0,
-  );
+  await until('it is told', () => b.recorder.noticed(/address of a node must be host:port/) > 0);
   assert.deepEqual(a.recorder.seen, []);
 });
 
@@ -204,7 +202,7 @@ test('[NET-42] a certificate with the names of a node with a token is not enough
   const d = await start('d', { certificate: 'web', members, tls: { joinToken } });
   const web = await start('b', { certificate: 'web', members });
   dial(web, d);
-  await eventually('it is told', () => web.recorder.noticed(/does not name 'b'/) > 0);
+  await until('it is told', () => web.recorder.noticed(/does not name 'b'/) > 0);
   assert.deepEqual(d.recorder.seen, []);
 });
 
@@ -214,7 +212,7 @@ test('[NET-44] a node that joins hears a leader that needs a token', async () =>
   const c = await start('c', { certificate: 'web', members, tls: { joinToken } });
   const d = await start('d', { identity: { clusterId: '' } });
   dial(c, d);
-  await eventually('it is let in', () => d.recorder.hasSeen('c'));
+  await until('it is let in', () => d.recorder.hasSeen('c'));
 });
 
 test('[NET-44] a node that joins with a token believes the members that it names', async () => {
@@ -222,9 +220,9 @@ test('[NET-44] a node that joins with a token believes the members that it names
   const d = await start('d', { identity: { clusterId: '' }, tls });
   const [a, web] = [await start('a', { members: { d: {} } }), await start('web')];
   dial(web, d);
-  await eventually('a client is told', () => web.recorder.noticed(/not for the cluster/) > 0);
+  await until('a client is told', () => web.recorder.noticed(/not for the cluster/) > 0);
   dial(a, d);
-  await eventually('a member is let in', () => d.recorder.hasSeen('a'));
+  await until('a member is let in', () => d.recorder.hasSeen('a'));
 });
 
 test('[CONF-16] a peer may still have the certificate that this node had before', async () => {
@@ -240,5 +238,5 @@ test('[CONF-16] a peer may still have the certificate that this node had before'
   const authorities = `${ca}\n${pem('../renewal/ca')}`;
   shared.renew({ key: pem('a'), cert: pem('a'), ca: authorities }, owner);
   dial(b, a);
-  await eventually('it is let in', () => a.recorder.hasSeen('b'));
+  await until('it is let in', () => a.recorder.hasSeen('b'));
 });

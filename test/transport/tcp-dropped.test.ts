@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
 import type { PeerMessage } from '../../src/transport/index.ts';
+import { until } from '../support/until.ts';
 import { TcpTestNetwork } from './support/networks.ts';
 import type { TcpTestNode } from './support/networks.ts';
-import { eventually, forward, nodeId, snapshotChunk } from './support/recorder.ts';
+import { forward, nodeId, snapshotChunk } from './support/recorder.ts';
 import { StuckServer } from './support/stuck-server.ts';
 
 const PAYLOAD = new Uint8Array(256 << 10);
@@ -26,7 +27,7 @@ beforeEach(async () => {
   recorder.peerSeen = ({ id }) => void reported.push(`seen ${id}`);
   recorder.peerLost = (id) => void reported.push(`lost ${id}`);
   a.transport.setPeers(new Map([[nodeId('x'), stuck.address]]));
-  await eventually('both streams are open', () => a.transport.snapshotReady(nodeId('x')));
+  await until('both streams are open', () => a.transport.snapshotReady(nodeId('x')));
   assert.deepEqual(reported, ['seen x']);
 });
 afterEach(async () => {
@@ -60,6 +61,6 @@ test('[NET-22] a loss of snapshot chunks does not make the peer be gone', async 
 
 test('[NET-21] a peer that hung up is gone until it is reached again', async () => {
   await stuck.close();
-  await eventually('the loss is told', () => reported.includes('lost x'));
+  await until('the loss is told', () => reported.includes('lost x'));
   assert.deepEqual(reported, ['seen x', 'lost x']);
 });

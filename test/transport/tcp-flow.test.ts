@@ -12,11 +12,11 @@ import {
   type FrameDecoder,
 } from '../../src/wire/index.ts';
 import type { TransportEnvironment } from '../../src/transport/index.ts';
+import { until } from '../support/until.ts';
 import { concat } from './support/bytes.ts';
 import { addressesOf, introduce, TcpTestNetwork } from './support/networks.ts';
 import {
   append,
-  eventually,
   forward,
   heartbeat,
   identityOf,
@@ -51,7 +51,7 @@ test('[NET-21] a peer that stops reading costs its queue, and others flow', asyn
   const b = await network.start('b');
   const stuck = await stuckServer('peer');
   a.transport.setPeers(new Map([...addressesOf(b), [nodeId('x'), stuck.address]]));
-  await eventually('both are there', () => {
+  await until('both are there', () => {
     return a.recorder.hasSeen('b') && a.transport.snapshotReady(nodeId('x'));
   });
 
@@ -63,21 +63,21 @@ test('[NET-21] a peer that stops reading costs its queue, and others flow', asyn
     a.transport.flush();
     if (i % 20 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
-  await eventually('others have heard all', () => b.recorder.received.length === total);
+  await until('others have heard all', () => b.recorder.received.length === total);
   assert.deepEqual(a.recorder.lost, ['x'], 'the loss is told once');
   assert.equal(a.recorder.noticed(/'x'.*bytes waiting, dropping/), 1);
 
   stuck.unstick();
   const heartbeats = (): number =>
     stuck.received.filter((message) => message.type === 'heartbeatRequest').length;
-  await eventually('it is served again', () => {
+  await until('it is served again', () => {
     a.transport.send(heartbeat('a', 'x', 1));
     return heartbeats() > 0;
   });
   // What arrives was in the queue or in the two kernels' buffers: a fraction of the 250 MiB sent.
   // Heartbeats overtake it.
   const bulk = (): number => stuck.received.length - heartbeats();
-  await eventually('what was kept arrives', () => bulk() > 0);
+  await until('what was kept arrives', () => bulk() > 0);
   await new Promise((resolve) => setTimeout(resolve, 200));
   const arrived = bulk();
   assert.ok(arrived > 0 && arrived < total / 4, `${arrived} of ${total} were kept`);
@@ -100,7 +100,7 @@ test('[NET-22] heartbeats pass while the stream for bulk data is stuck', async (
   const a = await network.start('a', {}, '127.0.0.1:0', { limits });
   const stuck = await stuckServer('peer');
   a.transport.setPeers(new Map([[nodeId('x'), stuck.address]]));
-  await eventually('snapshots may go', () => a.transport.snapshotReady(nodeId('x')));
+  await until('snapshots may go', () => a.transport.snapshotReady(nodeId('x')));
   const chunk = new Uint8Array(1 << 20);
   let sent = 0;
   // Fills the kernels' buffers, then the queue.
@@ -117,13 +117,13 @@ test('[NET-22] heartbeats pass while the stream for bulk data is stuck', async (
   }
   for (let round = 1; round <= 3; round++) {
     a.transport.send(heartbeat('a', 'x', round));
-    await eventually('the heartbeat arrives', () => stuck.received.length === round);
+    await until('the heartbeat arrives', () => stuck.received.length === round);
   }
   assert.ok(stuck.received.every((message) => message.type === 'heartbeatRequest'));
   assert.deepEqual(a.recorder.lost, []);
   stuck.unstick();
-  await eventually('all bulk data arrives', () => stuck.received.length === 3 + sent);
-  await eventually('there is room again', () => a.transport.snapshotReady(nodeId('x')));
+  await until('all bulk data arrives', () => stuck.received.length === 3 + sent);
+  await until('there is room again', () => a.transport.snapshotReady(nodeId('x')));
 });
 
 test('[NET-61] the parts of a long message are reported while they arrive', async () => {
@@ -135,12 +135,12 @@ test('[NET-61] the parts of a long message are reported while they arrive', asyn
   for (let part = 0; part < 3; part++) {
     const reported = b.recorder.parts.length;
     rogue.send(bytes.subarray(part << 16, (part + 1) << 16));
-    await eventually('the part is reported', () => b.recorder.parts.length > reported);
+    await until('the part is reported', () => b.recorder.parts.length > reported);
   }
   assert.deepEqual([...new Set(b.recorder.parts)], ['x']);
   assert.deepEqual(b.recorder.received, []);
   rogue.send(bytes.subarray(3 << 16));
-  await eventually('the message has arrived', () => b.recorder.received.length === 1);
+  await until('the message has arrived', () => b.recorder.received.length === 1);
 });
 
 test('[NET-25] a peer without a sign of life is disconnected and dialed again', async () => {
@@ -149,10 +149,10 @@ test('[NET-25] a peer without a sign of life is disconnected and dialed again', 
   // The peer reads but sends nothing, like a process that hangs after the handshake.
   const mute = await stuckServer('peer', 'bulk');
   a.transport.setPeers(new Map([[nodeId('x'), mute.address]]));
-  await eventually('it is given up', () => a.recorder.noticed(/no response for 30 ms/) > 0);
+  await until('it is given up', () => a.recorder.noticed(/no response for 30 ms/) > 0);
   assert.equal(a.recorder.lost[0], 'x');
   const peers = (): number => mute.accepted.filter((kind) => kind === 'peer').length;
-  await eventually('it is dialed again', () => peers() > 1);
+  await until('it is dialed again', () => peers() > 1);
 });
 
 test('[NET-21] after lost messages a node still knows the last identity of its peer', async () => {
@@ -160,15 +160,15 @@ test('[NET-21] after lost messages a node still knows the last identity of its p
   const a = await network.start('a', {}, '127.0.0.1:0', { limits });
   const b = await network.start('b');
   introduce(a, b);
-  await eventually('both have met', () => a.recorder.hasSeen('b') && b.recorder.hasSeen('a'));
+  await until('both have met', () => a.recorder.hasSeen('b') && b.recorder.hasSeen('a'));
   b.recorder.own = { ...b.recorder.own, clusterId: 'new' };
   b.transport.identityChanged();
   const last = (): string | undefined => a.recorder.seen.at(-1)?.clusterId;
-  await eventually('a is told', () => last() === 'new');
+  await until('a is told', () => last() === 'new');
   const payload = new Uint8Array(1 << 20);
   for (let i = 0; i < 8; i++) a.transport.send(forward('a', 'b', payload));
   const seen = a.recorder.seen.length;
-  await eventually('some were dropped', () => a.recorder.seen.length > seen);
+  await until('some were dropped', () => a.recorder.seen.length > seen);
   assert.equal(last(), 'new');
 });
 
@@ -180,12 +180,12 @@ test('[NET-25] a stream that carries bytes reports activity, a silent one is clo
     const decoder = new HelloReader('helloReply').push(rogue.received)?.decoder;
     return decoder === undefined ? [] : kindsIn(decoder);
   };
-  await eventually('bytes are answered', () => {
+  await until('bytes are answered', () => {
     rogue.send(encodeFrame(FrameKind.ping, new Uint8Array(0)));
     return kinds().length >= 3;
   });
   assert.ok(kinds().every((kind) => kind === FrameKind.pong));
-  await eventually('silence is not borne', () => rogue.closed);
+  await until('silence is not borne', () => rogue.closed);
   assert.deepEqual(b.recorder.lost, ['x'], 'it only dialed in: nothing else shows its end');
 });
 
@@ -242,7 +242,7 @@ test('[NET-25] idle peers stay connected', async () => {
   const b = await network.start('b', {}, '127.0.0.1:0', { limits, environment });
   introduce(a, b);
   // Eight stream ends count some forty intervals each, twice the idle limit.
-  await eventually('many intervals pass', () => intervals > 8 * 40);
+  await until('many intervals pass', () => intervals > 8 * 40);
   assert.deepEqual([a.recorder.lost, b.recorder.lost], [[], []]);
   assert.deepEqual([a.recorder.notices, b.recorder.notices], [[], []]);
 });
@@ -252,11 +252,11 @@ test('[NET-6] a message longer than a frame may be is dropped alone, and said so
   const a = await network.start('a');
   const b = await network.start('b');
   introduce(a, b);
-  await eventually('they are connected', () => a.transport.snapshotReady(nodeId('b')));
+  await until('they are connected', () => a.transport.snapshotReady(nodeId('b')));
   a.transport.send(heartbeat('a', 'b', 1));
   a.transport.send(forward('a', 'b', new Uint8Array(2 << 20)));
   a.transport.send(heartbeat('a', 'b', 2));
-  await eventually('its neighbours arrive', () => b.recorder.received.length === 2);
+  await until('its neighbours arrive', () => b.recorder.received.length === 2);
   assert.deepEqual(b.recorder.rounds(), [1, 2]);
   assert.equal(
     a.recorder.noticed(/dropped a message \(forwardRequest\) longer than 1048576 bytes/),
@@ -276,7 +276,7 @@ test('[NET-16] a peer that is away is dialed repeatedly, and logged once', async
   await b.transport.close();
   const a = await network.start('a', {}, '127.0.0.1:0', { environment });
   a.transport.setPeers(addressesOf(b));
-  await eventually('it was tried again and again', () => attempts >= 6);
+  await until('it was tried again and again', () => attempts >= 6);
   assert.equal(a.recorder.notices.length, 1);
   assert.match(a.recorder.notices[0] ?? '', /peer 'b' at .*ECONNREFUSED/);
   assert.deepEqual(a.recorder.lost, [], 'nothing was ever on its way there');
@@ -287,9 +287,9 @@ test('[NET-16] every loss of a connection is logged, though it is the same again
   const peer = await stuckServer('peer', 'bulk');
   a.transport.setPeers(new Map([[nodeId('x'), peer.address]]));
   for (let loss = 1; loss <= 3; loss++) {
-    await eventually('it is connected', () => a.recorder.seen.length === loss);
+    await until('it is connected', () => a.recorder.seen.length === loss);
     peer.hangUpAll();
-    await eventually('the loss is logged', () => {
+    await until('the loss is logged', () => {
       return a.recorder.noticed(/peer 'x' at [^ ]*: closed by the peer/) === loss;
     });
   }
@@ -303,12 +303,12 @@ test('[NET-18] no timer outlives a transport that was closed', async () => {
   await gone.transport.close();
   const a = await network.start('a', {}, '127.0.0.1:0', { environment });
   a.transport.setPeers(addressesOf(b, gone));
-  await eventually('one is there, one is not', () => {
+  await until('one is there, one is not', () => {
     return a.recorder.hasSeen('b') && a.recorder.notices.length > 0;
   });
   await a.transport.close();
   timers.forbidFiring();
-  await eventually('every timer is cancelled', () => timers.live === 0);
+  await until('every timer is cancelled', () => timers.live === 0);
   assert.equal(timers.firedLate, 0);
 });
 
@@ -318,12 +318,12 @@ test('[NET-16] a peer that connects by itself is dialed at once', async () => {
   await b.transport.close();
   const a = await network.start('a', {}, '127.0.0.1:0', { limits });
   a.transport.setPeers(addressesOf(b));
-  await eventually('the first attempt has failed', () => a.recorder.notices.length === 1);
+  await until('the first attempt has failed', () => a.recorder.notices.length === 1);
   const again = await network.start('b', {}, b.address, {
     prepare: (transport) => transport.setPeers(addressesOf(a)),
   });
-  await eventually('it has been reached', () => again.recorder.hasSeen('a'));
-  await eventually('it can be spoken to', () => {
+  await until('it has been reached', () => again.recorder.hasSeen('a'));
+  await until('it can be spoken to', () => {
     a.transport.send(heartbeat('a', 'b', 1));
     return again.recorder.received.length > 0;
   });
@@ -332,7 +332,7 @@ test('[NET-16] a peer that connects by itself is dialed at once', async () => {
 test('[NET-28] a malformed address is reported, not thrown', async () => {
   const a = await network.start('a');
   a.transport.setPeers(new Map([[nodeId('b'), 'nonsense']]));
-  await eventually('it is reported', () => a.recorder.noticed(/'nonsense' is not host:port/) === 1);
+  await until('it is reported', () => a.recorder.noticed(/'nonsense' is not host:port/) === 1);
 });
 
 test('[NET-19] an interface this machine does not have is rejected by name', async () => {

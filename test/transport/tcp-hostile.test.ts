@@ -19,9 +19,10 @@ import {
   type Frame,
 } from '../../src/wire/index.ts';
 import { encodePeerMessage } from '../../src/transport/message-codec.ts';
+import { until } from '../support/until.ts';
 import { concat } from './support/bytes.ts';
 import { introduce, TcpTestNetwork, type TcpTestNode } from './support/networks.ts';
-import { eventually, forward, heartbeat, identityOf, nodeId } from './support/recorder.ts';
+import { forward, heartbeat, identityOf, nodeId } from './support/recorder.ts';
 import { CLIENT_HELLO, clientHello, Rogue } from './support/rogue.ts';
 
 let network: TcpTestNetwork;
@@ -34,7 +35,7 @@ beforeEach(async () => {
   a = await network.start('a');
   b = await network.start('b');
   introduce(a, b);
-  await eventually('a healthy connection', () => a.transport.snapshotReady(nodeId('b')));
+  await until('a healthy connection', () => a.transport.snapshotReady(nodeId('b')));
 });
 
 afterEach(async () => {
@@ -53,13 +54,13 @@ let rounds = 0;
 async function assertHealthyPeerUnharmed(): Promise<void> {
   const round = ++rounds;
   a.transport.send(heartbeat('a', 'b', round));
-  await eventually('the healthy peer is heard', () => b.recorder.rounds().includes(round));
+  await until('the healthy peer is heard', () => b.recorder.rounds().includes(round));
   assert.deepEqual(a.recorder.lost, []);
 }
 
 async function assertThrownOut(one: Rogue, reason: RegExp): Promise<void> {
-  await eventually('the connection is closed', () => one.closed);
-  await eventually(`logged ${reason}`, () => b.recorder.noticed(reason) === 1);
+  await until('the connection is closed', () => one.closed);
+  await until(`logged ${reason}`, () => b.recorder.noticed(reason) === 1);
   assert.ok(b.recorder.notices.every((line) => !line.includes('\n')));
   await assertHealthyPeerUnharmed();
 }
@@ -73,7 +74,7 @@ function framed(message: Parameters<typeof encodePeerMessage>[1]): Uint8Array {
 /** A rogue whose hello was accepted. */
 async function insider(): Promise<Rogue> {
   const one = newRogue().greet(identityOf('x'));
-  await eventually('it is let in', () => b.recorder.hasSeen('x'));
+  await until('it is let in', () => b.recorder.hasSeen('x'));
   return one;
 }
 
@@ -156,22 +157,22 @@ test('[LEVEL-4] a kind of message that a later release sends is passed over', as
   const one = await insider();
   one.send(encodeFrame(100, new Uint8Array(3)));
   one.send(framed(heartbeat('x', 'b', 7)));
-  await eventually('what comes after it is heard', () => b.recorder.rounds().includes(7));
+  await until('what comes after it is heard', () => b.recorder.rounds().includes(7));
 });
 
 test('[NET-20] an unknown connection that keeps coming back is logged once', async () => {
   for (let i = 0; i < 5; i++) {
     const one = newRogue().send('GET / HTTP/1.1\r\n\r\n');
-    await eventually('it is thrown out', () => one.closed);
+    await until('it is thrown out', () => one.closed);
   }
   assert.equal(b.recorder.noticed(/HTTP/), 1);
 });
 
 test('[NET-20] a health check that sends nothing is not logged', async () => {
   const one = newRogue();
-  await eventually('it is connected', () => one.socket.readyState === 'open');
+  await until('it is connected', () => one.socket.readyState === 'open');
   one.socket.end();
-  await eventually('it is gone', () => one.closed);
+  await until('it is gone', () => one.closed);
   await assertHealthyPeerUnharmed();
   assert.deepEqual(b.recorder.notices, []);
 });
@@ -185,17 +186,17 @@ test('[NET-13] the node says whether a second store gets the id of a connected p
   assert.equal(first.closed, false);
   b.recorder.rejection = undefined;
   const third = newRogue().greet(identityOf('x', { storeId: 'another' }));
-  await eventually('the first is closed', () => first.closed);
+  await until('the first is closed', () => first.closed);
   third.send(framed(heartbeat('x', 'b', 6000)));
-  await eventually('the new one is heard', () => b.recorder.rounds().includes(6000));
+  await until('the new one is heard', () => b.recorder.rounds().includes(6000));
 });
 
 test('[NET-16] a peer that reconnects replaces its old connection', async () => {
   const first = await insider();
   const second = newRogue().greet(identityOf('x'));
-  await eventually('the old one is closed', () => first.closed);
+  await until('the old one is closed', () => first.closed);
   second.send(framed(heartbeat('x', 'b', 5000)));
-  await eventually('the new one is heard', () => b.recorder.rounds().includes(5000));
+  await until('the new one is heard', () => b.recorder.rounds().includes(5000));
   assert.deepEqual(b.recorder.notices, []);
 });
 
@@ -204,13 +205,13 @@ test('[NET-24] silent unknown connections are limited in number and in time', as
   const connections = new ConnectionTracker((_level, line) => b.recorder.notice(line), limits);
   b = await network.start('c', {}, '127.0.0.1:0', { connections });
   const silent = Array.from({ length: 6 }, () => newRogue());
-  await eventually('those over the limit are closed', () => {
+  await until('those over the limit are closed', () => {
     return silent.filter((one) => one.closed).length >= 3;
   });
   assert.ok(b.recorder.noticed(/more than 3 connections are still in their handshake/) === 1);
-  await eventually('the rest is closed in time', () => silent.every((one) => one.closed));
+  await until('the rest is closed in time', () => silent.every((one) => one.closed));
   const welcome = newRogue().greet(identityOf('x'));
-  await eventually('there is room again', () => b.recorder.hasSeen('x'));
+  await until('there is room again', () => b.recorder.hasSeen('x'));
   assert.equal(welcome.closed, false);
 });
 
@@ -221,7 +222,7 @@ test('[NET-23] a client is handed over with what it sent after its hello', async
   b = await network.start('c', {}, '127.0.0.1:0', { onClient: (one) => void clients.push(one) });
   const early = encodeFrame(40, Uint8Array.of(1));
   const one = newRogue().send(concat([clientHello(), early]));
-  await eventually('it is handed over', () => clients.length === 1);
+  await until('it is handed over', () => clients.length === 1);
   const { socket, hello, decoder } = clients[0]!;
   assert.deepEqual(hello, CLIENT_HELLO);
   const names = { nodeId: 'c', clusterName: 'test', clusterId: '', leaderAddress: 'x:1' };
@@ -231,12 +232,12 @@ test('[NET-23] a client is handed over with what it sent after its hello', async
   receiveFrames(socket, decoder, { frame: (frame) => void frames.push(frame), closed() {} });
   assert.equal(frames.length, 1, 'what came with the hello is there at once');
   one.send(encodeFrame(41, Uint8Array.of(2)));
-  await eventually('both frames are there', () => frames.length === 2);
+  await until('both frames are there', () => frames.length === 2);
   assert.deepEqual(
     frames.map((frame) => frame.kind),
     [40, 41],
   );
-  await eventually('the welcome is there', () => one.received.length > 0);
+  await until('the welcome is there', () => one.received.length > 0);
   const reply = decodeHelloReply(one.response()!);
   assert.ok(reply.type === 'accepted');
   assert.deepEqual(decodeClientWelcome(reply.payload), welcome);
@@ -247,7 +248,7 @@ test('[NET-23] a rejected client gets the reason, which is also logged', async (
     onClient: () => assert.fail('not to be handed over'),
   });
   const one = newRogue().send(clientHello({ clusterName: 'elsewhere' }));
-  await eventually('the connection is closed', () => one.closed);
+  await until('the connection is closed', () => one.closed);
   const reply = decodeHelloReply(one.response()!);
   assert.deepEqual(reply, {
     type: 'refused',
@@ -260,7 +261,7 @@ test('[NET-23] a rejected client gets the reason, which is also logged', async (
 
 test('[NET-23] a node that serves no clients says so', async () => {
   const one = newRogue().send(clientHello());
-  await eventually('the connection is closed', () => one.closed);
+  await until('the connection is closed', () => one.closed);
   const reply = decodeHelloReply(one.response()!);
   assert.match(reply.type === 'refused' ? reply.reason : '', /serves no clients/);
 });
@@ -271,7 +272,7 @@ test('[NET-24] connections with a valid hello do not count as unknown', async ()
   b = await network.start('c', {}, '127.0.0.1:0', { connections });
   for (const name of ['x', 'y', 'z']) {
     newRogue().greet(identityOf(name));
-    await eventually('it is let in', () => b.recorder.hasSeen(name));
+    await until('it is let in', () => b.recorder.hasSeen(name));
   }
   assert.deepEqual(b.recorder.notices, []);
 });
@@ -279,11 +280,11 @@ test('[NET-24] connections with a valid hello do not count as unknown', async ()
 test('[NET-18] what arrives while the transport closes does not reach the node', async () => {
   const one = await insider();
   one.send(framed(heartbeat('x', 'b', 1)));
-  await eventually('it is heard', () => b.recorder.received.length === 1);
+  await until('it is heard', () => b.recorder.received.length === 1);
   const closing = b.transport.close();
   one.send(framed(heartbeat('x', 'b', 2)));
   await closing;
-  await eventually('it is closed', () => one.closed);
+  await until('it is closed', () => one.closed);
   assert.equal(b.recorder.received.length, 1);
 });
 
@@ -298,12 +299,12 @@ test('[NET-18] closing closes clients too, after what was written to them', asyn
     },
   });
   const one = newRogue().send(clientHello());
-  await eventually('it is in', () => one.received.length > 0);
+  await until('it is in', () => one.received.length > 0);
   const before = one.received.length;
   const farewell = new Uint8Array(4 << 20);
   clientSocket?.write(farewell);
   const closing = b.transport.close();
-  await eventually('it is closed', () => one.closed);
+  await until('it is closed', () => one.closed);
   await closing;
   assert.equal(one.received.length, before + farewell.length);
 });

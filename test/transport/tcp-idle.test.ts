@@ -7,14 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connectionOf } from '../../src/connections/index.ts';
 import type { TransportEnvironment } from '../../src/transport/index.ts';
 import { FRAME_HEADER_BYTES } from '../../src/wire/index.ts';
+import { until } from '../support/until.ts';
 import { introduce, TcpTestNetwork } from './support/networks.ts';
-import {
-  eventually,
-  identityOf,
-  nodeId,
-  snapshotChunk,
-  systemEnvironment,
-} from './support/recorder.ts';
+import { identityOf, nodeId, snapshotChunk, systemEnvironment } from './support/recorder.ts';
 import { Rogue } from './support/rogue.ts';
 
 const STEP_MS = 500;
@@ -47,7 +42,7 @@ class Pair {
     const a = await this.network.start('a', {}, '127.0.0.1:0', options);
     const b = await this.network.start('b', {}, '127.0.0.1:0', options);
     introduce(a, b);
-    await eventually('all streams are open', () => {
+    await until('all streams are open', () => {
       return a.transport.snapshotReady(nodeId('b')) && b.transport.snapshotReady(nodeId('a'));
     });
     unsubscribe('net.client.socket', onDial);
@@ -70,7 +65,7 @@ class Pair {
       }
       await sleep(0);
       if (!isDelivered) continue;
-      await eventually('all is read', () => this.bytes('bytesRead') === this.bytes('bytesWritten'));
+      await until('all is read', () => this.bytes('bytesRead') === this.bytes('bytesWritten'));
     }
   }
 
@@ -133,9 +128,9 @@ test('[NET-25] an accepted stream may be silent for over 6 s, as in 0.4.0', asyn
   t.after(() => pair.close());
   const a = await pair.start();
   const silent = new Rogue(a.address).greet(identityOf('x'));
-  await eventually('it is accepted', () => a.recorder.hasSeen('x'));
+  await until('it is accepted', () => a.recorder.hasSeen('x'));
   await pair.run(6_500);
   assert.deepEqual(a.recorder.lost, []);
   await pair.run(STEP_MS);
-  await eventually('it is closed', () => silent.closed);
+  await until('it is closed', () => silent.closed);
 });

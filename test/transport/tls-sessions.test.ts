@@ -13,8 +13,9 @@ import {
   type HelloResult,
   type StreamKind,
 } from '../../src/wire/index.ts';
+import { until } from '../support/until.ts';
 import { TcpTestNetwork, type TcpTestNode } from './support/networks.ts';
-import { eventually, identityOf, systemEnvironment } from './support/recorder.ts';
+import { identityOf, systemEnvironment } from './support/recorder.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(name, FIXTURES), 'utf8');
@@ -61,7 +62,7 @@ for (const streamKind of ['client', 'peer', 'bulk'] as const) {
   test(`[NET-26] a ${streamKind} without a certificate is rejected at its second try`, async () => {
     const node = await network.start('a', {}, '127.0.0.1:0', { tls: mutual });
     const first = await visit(node, streamKind, {});
-    await eventually('it gets a ticket all the same', () => first.ticket() !== undefined);
+    await until('it gets a ticket all the same', () => first.ticket() !== undefined);
     const second = await visit(node, streamKind, { session: first.ticket() });
     for (const { response } of [first, second]) {
       assert.ok(
@@ -79,7 +80,7 @@ for (const peerCertificates of ['any', 'id'] as const) {
     const tls = { ...mutual, peerCertificates, clientCertificates: 'optional' } as const;
     const node = await network.start('a', {}, '127.0.0.1:0', { tls });
     const client = await visit(node, 'client', {});
-    await eventually('it gets a ticket', () => client.ticket() !== undefined);
+    await until('it gets a ticket', () => client.ticket() !== undefined);
     const peer = await visit(node, 'peer', {});
     const resumed = await visit(node, 'peer', { session: client.ticket() });
     const bulk = await visit(node, 'bulk', {});
@@ -109,7 +110,7 @@ test("[NET-63] an outsider's certificate is rejected though clients need none", 
 test('[NET-26] a session that began with a certificate is resumed and let in', async () => {
   const node = await network.start('a', {}, '127.0.0.1:0', { tls: mutual });
   const first = await visit(node, 'peer', own);
-  await eventually('it gets a ticket', () => first.ticket() !== undefined);
+  await until('it gets a ticket', () => first.ticket() !== undefined);
   const second = await visit(node, 'peer', { ...own, session: first.ticket() });
   assert.deepEqual([first.response.type, second.response.type], ['accepted', 'accepted']);
   assert.deepEqual([first.resumed, second.resumed], [false, true]);
@@ -124,7 +125,7 @@ test('[NET-40] a node is checked though the environment turns TLS checks off', a
     const a = await network.start('a', {}, '127.0.0.1:0', { tls: mutual });
     const b = await network.start('b', {}, '127.0.0.1:0', { tls: outsider });
     a.transport.setPeers(new Map([[b.recorder.own.id, b.address]]));
-    await eventually('the dialer says why', () => a.recorder.noticed(/peer 'b'.*verify/) > 0);
+    await until('the dialer says why', () => a.recorder.noticed(/peer 'b'.*verify/) > 0);
     assert.deepEqual(b.recorder.seen, []);
   } finally {
     if (before === undefined) delete process.env[name];

@@ -6,8 +6,9 @@ import { ConnectionTracker } from '../../src/connections/index.ts';
 import { connect as connectTls } from 'node:tls';
 import type { TlsOptions } from '../../src/transport/index.ts';
 import { openSocket, parseAddress } from '../../src/wire/index.ts';
+import { until } from '../support/until.ts';
 import { introduce, TcpTestNetwork, type TcpTestNode } from './support/networks.ts';
-import { eventually, forward, heartbeat, nodeId } from './support/recorder.ts';
+import { forward, heartbeat, nodeId } from './support/recorder.ts';
 import { Rogue } from './support/rogue.ts';
 
 // The tests run from the compiled tree; the fixtures stay beside the sources.
@@ -33,11 +34,11 @@ test('[NET-26] peers with certificates of one authority talk, snapshots included
   const a = await start('a', mutual);
   const b = await start('b', mutual);
   introduce(a, b);
-  await eventually('they are connected', () => a.recorder.hasSeen('b') && b.recorder.hasSeen('a'));
-  await eventually('snapshots may go', () => a.transport.snapshotReady(nodeId('b')));
+  await until('they are connected', () => a.recorder.hasSeen('b') && b.recorder.hasSeen('a'));
+  await until('snapshots may go', () => a.transport.snapshotReady(nodeId('b')));
   a.transport.send(heartbeat('a', 'b', 1));
   a.transport.send(forward('a', 'b', new Uint8Array(1 << 20)));
-  await eventually('all has arrived', () => b.recorder.received.length === 2);
+  await until('all has arrived', () => b.recorder.received.length === 2);
   assert.deepEqual([a.recorder.notices, b.recorder.notices], [[], []]);
 });
 
@@ -46,11 +47,8 @@ test('[NET-26] a peer whose certificate another authority signed is rejected', a
   const b = await start('b', { ...outsider, ca, requestClientCertificate: true });
   a.transport.setPeers(new Map([[nodeId('b'), b.address]]));
   b.transport.setPeers(new Map([[nodeId('a'), a.address]]));
-  await eventually('the dialer says why', () => a.recorder.noticed(/peer 'b'.*verify/) > 0);
-  await eventually(
-    'the one dialed says why',
-    () => a.recorder.noticed(/TLS failed.*not trusted/) > 0,
-  );
+  await until('the dialer says why', () => a.recorder.noticed(/peer 'b'.*verify/) > 0);
+  await until('the one dialed says why', () => a.recorder.noticed(/TLS failed.*not trusted/) > 0);
   assert.deepEqual([a.recorder.seen, b.recorder.seen], [[], []]);
 });
 
@@ -59,12 +57,9 @@ test('[NET-26] a client without a certificate is rejected when one is demanded',
   const socket = connectTls({ ...parseAddress(a.address), ca });
   let said = '';
   socket.on('error', () => undefined).on('data', (bytes: Buffer) => (said += bytes.toString()));
-  await eventually('the connection is closed', () => socket.destroyed);
+  await until('the connection is closed', () => socket.destroyed);
   assert.match(said, /wrong-certificate.*your certificate is missing/);
-  await eventually(
-    'with a reason',
-    () => a.recorder.noticed(/TLS failed.*certificate is missing/) > 0,
-  );
+  await until('with a reason', () => a.recorder.noticed(/TLS failed.*certificate is missing/) > 0);
 });
 
 test('[NET-26] a browser without a certificate reads why it is rejected', async () => {
@@ -73,7 +68,7 @@ test('[NET-26] a browser without a certificate reads why it is rejected', async 
   socket.write(`GET / HTTP/1.1\r\nHost: ${a.address}\r\n\r\n`);
   let said = '';
   socket.on('error', () => undefined).on('data', (bytes: Buffer) => (said += bytes.toString()));
-  await eventually('the connection is closed', () => socket.destroyed);
+  await until('the connection is closed', () => socket.destroyed);
   assert.match(said, /^HTTP\/1\.1 403 [^]*\r\n\r\nyour certificate is missing: .*\nInstall a/);
 });
 
@@ -81,10 +76,10 @@ test('[NET-26] plain speech to a port with TLS is rejected, and the other way ro
   const a = await start('a', mutual);
   const plain = await start('p', undefined);
   const rogue = new Rogue(a.address).send('HLDF\u0001\u0000\u0001\u0000');
-  await eventually('the connection is closed', () => rogue.closed);
-  await eventually('with a reason', () => a.recorder.noticed(/TLS failed/) > 0);
+  await until('the connection is closed', () => rogue.closed);
+  await until('with a reason', () => a.recorder.noticed(/TLS failed/) > 0);
   a.transport.setPeers(new Map([[nodeId('p'), plain.address]]));
-  await eventually(
+  await until(
     'TLS is noticed',
     () => plain.recorder.noticed(/a TLS connection to a plaintext port/) > 0,
   );
@@ -96,11 +91,11 @@ test('[NET-24] connections that never finish TLS count as unauthenticated', asyn
   const connections = new ConnectionTracker((_level, line) => a.recorder.notice(line), limits);
   const a = await network.start('a', {}, '127.0.0.1:0', { tls: mutual, connections });
   const rogues = Array.from({ length: 4 }, () => new Rogue(a.address));
-  await eventually('too many are noticed', () => a.recorder.noticed(/more than 2/) === 1);
-  await eventually('all are closed in time', () => rogues.every((rogue) => rogue.closed));
+  await until('too many are noticed', () => a.recorder.noticed(/more than 2/) === 1);
+  await until('all are closed in time', () => rogues.every((rogue) => rogue.closed));
   const b = await start('b', mutual);
   b.transport.setPeers(new Map([[nodeId('a'), a.address]]));
-  await eventually('there is room for a peer', () => b.recorder.hasSeen('a'));
+  await until('there is room for a peer', () => b.recorder.hasSeen('a'));
 });
 
 test('[NET-60] a connection sends at once and has keep-alive, with TLS and without', async () => {
@@ -113,7 +108,7 @@ test('[NET-60] a connection sends at once and has keep-alive, with TLS and witho
     const socket = openSocket(parseAddress(node.address), tls).on('error', () => undefined);
     let connected = false;
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => (connected = true));
-    await eventually('it is connected', () => connected);
+    await until('it is connected', () => connected);
     assert.deepEqual(settingsOf(socket), { kSetNoDelay: true, kSetKeepAlive: true });
     socket.destroy();
   }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
+import { until } from '../support/until.ts';
 import {
   addressesOf,
   introduce,
@@ -10,7 +11,7 @@ import {
   type TestNetwork,
   type TestNode,
 } from './support/networks.ts';
-import { eventually, forward, heartbeat, nodeId, snapshotChunk } from './support/recorder.ts';
+import { forward, heartbeat, nodeId, snapshotChunk } from './support/recorder.ts';
 
 const NETWORKS: Readonly<Record<string, () => TestNetwork>> = {
   memory: () => new MemoryTestNetwork(false),
@@ -44,7 +45,7 @@ async function startPair(network: TestNetwork): Promise<[TestNode, TestNode]> {
 
 /** A node has seen the other twice: as the one dialed and as the one dialing. */
 async function bothConnected(a: TestNode, b: TestNode): Promise<void> {
-  await eventually('both have connected', () => {
+  await until('both have connected', () => {
     return a.recorder.seen.length >= 2 && b.recorder.seen.length >= 2;
   });
 }
@@ -56,8 +57,8 @@ function handshakeTests(network: () => TestNetwork): void {
     assert.equal(b.recorder.received.length, 0, 'never before send returns');
     a.transport.flush();
     b.transport.send(heartbeat('b', 'a', 7));
-    await eventually('all have arrived', () => b.recorder.received.length === 500);
-    await eventually('the answer has arrived', () => a.recorder.received.length === 1);
+    await until('all have arrived', () => b.recorder.received.length === 500);
+    await until('the answer has arrived', () => a.recorder.received.length === 1);
     assert.deepEqual(
       b.recorder.rounds(),
       Array.from({ length: 500 }, (_, i) => i + 1),
@@ -70,20 +71,20 @@ function handshakeTests(network: () => TestNetwork): void {
   test('[NET-11] what was sent leaves by itself at the end of the turn', async () => {
     const [a, b] = await startPair(network());
     a.transport.send(heartbeat('a', 'b', 1));
-    await eventually('it has arrived', () => b.recorder.received.length === 1);
+    await until('it has arrived', () => b.recorder.received.length === 1);
   });
 
   test('[NET-11] an 8 MiB payload and a snapshot chunk pass', async () => {
     const [a, b] = await startPair(network());
     const payload = new Uint8Array(8 << 20).fill(5);
     a.transport.send(forward('a', 'b', payload));
-    await eventually('it has arrived', () => b.recorder.received.length === 1);
+    await until('it has arrived', () => b.recorder.received.length === 1);
     const message = b.recorder.received[0]?.message;
     assert.ok(message?.type === 'forwardRequest');
     assert.equal(Buffer.compare(message.payload, payload), 0);
-    await eventually('snapshots may go', () => a.transport.snapshotReady(nodeId('b')));
+    await until('snapshots may go', () => a.transport.snapshotReady(nodeId('b')));
     a.transport.send(snapshotChunk('a', 'b', payload.subarray(0, 1000)));
-    await eventually('it has arrived', () => b.recorder.received.length === 2);
+    await until('it has arrived', () => b.recorder.received.length === 2);
   });
 
   test('[NET-11] messages to unknown, absent and own nodes are dropped', async () => {
@@ -106,7 +107,7 @@ function handshakeTests(network: () => TestNetwork): void {
 
 async function assertRejected(a: TestNode, b: TestNode, reason: RegExp): Promise<void> {
   a.transport.setPeers(addressesOf(b));
-  await eventually('the dialer names the reason', () => a.recorder.noticed(reason) > 0);
+  await until('the dialer names the reason', () => a.recorder.noticed(reason) > 0);
   a.transport.send(heartbeat('a', b.name, 1));
   a.transport.flush();
   assert.deepEqual([a.recorder.seen, b.recorder.seen], [[], []]);
@@ -127,14 +128,14 @@ function rejectionTests(network: () => TestNetwork): void {
     await assertRejected(a, b, /'a' has the cluster id one, but 'b' has two/);
     const c = await network().start('c');
     c.transport.setPeers(addressesOf(b));
-    await eventually('a node without a cluster gets in', () => b.recorder.hasSeen('c'));
+    await until('a node without a cluster gets in', () => b.recorder.hasSeen('c'));
   });
 
   test("[NET-13] a peer with this node's own id is rejected as a duplicate", async () => {
     const a = await network().start('a');
     const twin = await network().start('a', { storeId: 'another disk' });
     a.transport.setPeers(new Map([[nodeId('b'), twin.address]]));
-    await eventually('the dialer hears of it', () => {
+    await until('the dialer hears of it', () => {
       return a.recorder.noticed(/duplicate node id 'a'.*both use it/) > 0;
     });
     assert.ok(twin.recorder.noticed(/duplicate node id 'a'/) > 0);
@@ -144,14 +145,14 @@ function rejectionTests(network: () => TestNetwork): void {
   test('[NET-13] a node that dials itself under another name reports it', async () => {
     const a = await network().start('a');
     a.transport.setPeers(new Map([[nodeId('b'), a.address]]));
-    await eventually('it says so', () => a.recorder.noticed(/reached itself/) > 0);
+    await until('it says so', () => a.recorder.noticed(/reached itself/) > 0);
   });
 
   test('[NET-14] an address that responds with another id than expected is rejected', async () => {
     const a = await network().start('a');
     const c = await network().start('c');
     a.transport.setPeers(new Map([[nodeId('b'), c.address]]));
-    await eventually('the reason names both', () => {
+    await until('the reason names both', () => {
       return a.recorder.noticed(/'b' expected at .*, but 'c' responded/) > 0;
     });
     assert.deepEqual(a.recorder.seen, []);
@@ -172,15 +173,15 @@ function admissionTests(network: () => TestNetwork): void {
     };
     b.recorder.rejection = 'not a member';
     a.transport.setPeers(addressesOf(b));
-    await eventually('it was tried several times', () => asked >= 4);
+    await until('it was tried several times', () => asked >= 4);
     assert.equal(a.recorder.noticed(/rejected this node: not a member/), 1);
     assert.equal(b.recorder.noticed(/rejected .*'a'.*not a member/), 1);
     b.recorder.rejection = 'still not a member';
-    await eventually('the new reason is told', () => a.recorder.noticed(/still not/) === 1);
+    await until('the new reason is told', () => a.recorder.noticed(/still not/) === 1);
     b.recorder.rejection = undefined;
-    await eventually('it is admitted', () => a.recorder.hasSeen('b'));
+    await until('it is admitted', () => a.recorder.hasSeen('b'));
     a.transport.send(heartbeat('a', 'b', 1));
-    await eventually('and heard', () => b.recorder.received.length === 1);
+    await until('and heard', () => b.recorder.received.length === 1);
   });
 
   test('[NET-15] the dialer may reject too', async () => {
@@ -188,7 +189,7 @@ function admissionTests(network: () => TestNetwork): void {
     const b = await network().start('b');
     a.recorder.rejection = 'wiped';
     a.transport.setPeers(addressesOf(b));
-    await eventually('it says so', () => a.recorder.noticed(/rejected by this node: wiped/) === 1);
+    await until('it says so', () => a.recorder.noticed(/rejected by this node: wiped/) === 1);
     assert.deepEqual(a.recorder.seen, []);
   });
 }
@@ -197,36 +198,36 @@ function peerTests(network: () => TestNetwork): void {
   test('[NET-16] a peer that restarts is lost once and reached again by itself', async () => {
     const [a, b] = await startPair(network());
     await b.transport.close();
-    await eventually('the loss is told', () => a.recorder.lost.length > 0);
+    await until('the loss is told', () => a.recorder.lost.length > 0);
     assert.ok(a.recorder.lost.every((id) => id === 'b'));
     const seenBefore = a.recorder.seen.length;
     const again = await network().start('b', {}, b.address);
-    await eventually('it is seen again', () => a.recorder.seen.length > seenBefore);
+    await until('it is seen again', () => a.recorder.seen.length > seenBefore);
     a.transport.send(heartbeat('a', 'b', 9));
-    await eventually('and heard', () => again.recorder.received.length === 1);
-    await eventually('snapshots may go', () => a.transport.snapshotReady(nodeId('b')));
+    await until('and heard', () => again.recorder.received.length === 1);
+    await until('snapshots may go', () => a.transport.snapshotReady(nodeId('b')));
   });
 
   test('[NET-17] peers are added, moved and dropped at run time', async () => {
     const [a, b] = await startPair(network());
     const c = await network().start('c');
     a.transport.setPeers(addressesOf(b, c));
-    await eventually('the new one is reached', () => c.recorder.hasSeen('a'));
+    await until('the new one is reached', () => c.recorder.hasSeen('a'));
     const moved = await network().start('b', { storeId: 'store-b' });
     a.transport.setPeers(addressesOf(moved, c));
-    await eventually('the new address is dialed', () => {
+    await until('the new address is dialed', () => {
       return moved.recorder.hasSeen('a') && a.transport.snapshotReady(nodeId('b'));
     });
-    await eventually('and so is the new peer', () => a.transport.snapshotReady(nodeId('c')));
+    await until('and so is the new peer', () => a.transport.snapshotReady(nodeId('c')));
     a.transport.send(heartbeat('a', 'b', 1));
     a.transport.send(heartbeat('a', 'c', 2));
-    await eventually('both have heard', () => {
+    await until('both have heard', () => {
       return moved.recorder.received.length === 1 && c.recorder.received.length === 1;
     });
     a.transport.setPeers(addressesOf(moved));
     a.transport.send(heartbeat('a', 'c', 3));
     a.transport.send(heartbeat('a', 'b', 4));
-    await eventually('the one that stays hears more', () => moved.recorder.received.length === 2);
+    await until('the one that stays hears more', () => moved.recorder.received.length === 2);
     assert.deepEqual([b.recorder.rounds(), c.recorder.rounds()], [[], [2]]);
     assert.deepEqual(a.recorder.lost, [], 'a peer let go is not a peer lost');
   });
@@ -236,7 +237,7 @@ function peerTests(network: () => TestNetwork): void {
     const a = await network().start('a', {}, undefined, {
       prepare: (transport) => transport.setPeers(addressesOf(b)),
     });
-    await eventually('they are reached', () => a.recorder.hasSeen('b'));
+    await until('they are reached', () => a.recorder.hasSeen('b'));
   });
 }
 
@@ -251,7 +252,7 @@ function lifeTests(network: () => TestNetwork): void {
       a.recorder.lost.length,
       a.recorder.notices.length,
     ];
-    await eventually('the other side notices', () => b.recorder.lost.length > 0);
+    await until('the other side notices', () => b.recorder.lost.length > 0);
     a.transport.send(heartbeat('a', 'b', 1));
     a.transport.flush();
     assert.equal(a.transport.snapshotReady(nodeId('b')), false);

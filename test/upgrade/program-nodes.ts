@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../../jepsen-lite/real/guard.ts';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { statusOf, type StatusReport } from '../../src/client/index.ts';
+import { freePorts } from '../support/ports.ts';
 import type { Ending } from './nodes.ts';
 import type { ProgramSettings } from './node-program.ts';
 

@@ -1,28 +1,14 @@
-import { createServer } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Holdfast,
   MemoryLogStore,
   type HoldfastNode,
   type RegistryNodeOptions,
 } from '../../../src/index.ts';
+import { until } from '../../support/until.ts';
+import { freeAddresses } from '../../support/ports.ts';
 
 /** Quick elections, so that tests are quick. */
 export const SETTINGS = { tickMs: 10, heartbeatMs: 30, electionTimeoutMs: 200 };
-
-/** Addresses on loopback that were free a moment ago. */
-export async function freeAddresses(count: number): Promise<string[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  const addresses: string[] = [];
-  for (const server of servers) {
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const address = server.address();
-    if (address === null || typeof address === 'string') throw new Error('no port');
-    addresses.push(`127.0.0.1:${address.port}`);
-  }
-  await Promise.all(servers.map((one) => new Promise((resolve) => one.close(resolve))));
-  return addresses;
-}
 
 export interface TestCluster extends AsyncDisposable {
   readonly nodes: readonly HoldfastNode[];
@@ -69,13 +55,4 @@ export async function startCluster(
       await Promise.all(nodes.map((node) => node.stop()));
     },
   };
-}
-
-/** Waits for a condition, with a generous timeout. */
-export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const endAt = Date.now() + 20_000;
-  while (!(await holds())) {
-    if (Date.now() > endAt) throw new Error(`${what}: not within 20 s`);
-    await sleep(5);
-  }
 }

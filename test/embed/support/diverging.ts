@@ -6,7 +6,9 @@ import {
   type RegistryNodeOptions,
   type WriteBatch,
 } from '../../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './cluster.ts';
+import { until } from '../../support/until.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { SETTINGS } from './cluster.ts';
 
 /** Texts to find in a command, and their replacements of the same length. */
 export type Tampering = Readonly<Record<string, string>>;

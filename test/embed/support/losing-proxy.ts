@@ -1,5 +1,6 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { startCluster, freeAddresses, type TestCluster } from './cluster.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { startCluster, type TestCluster } from './cluster.ts';
 import type { RegistryNodeOptions } from '../../../src/index.ts';
 
 interface ProxiedCluster extends TestCluster {

@@ -5,7 +5,9 @@ import {
   type StateMachineNode,
   type StateMachineNodeOptions,
 } from '../../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './cluster.ts';
+import { until } from '../../support/until.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { SETTINGS } from './cluster.ts';
 
 export interface MachineCluster extends AsyncDisposable {
   readonly nodes: readonly StateMachineNode[];

@@ -14,7 +14,9 @@ import {
   type HoldfastNode,
   type StateMachineDefinition,
 } from '../../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './cluster.ts';
+import { until } from '../../support/until.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { SETTINGS } from './cluster.ts';
 
 export type Orders = StateMachineDefinition<number, void, undefined, number[], never>;
 

@@ -1,6 +1,6 @@
 import { Holdfast, MemoryLogStore } from '../../../src/index.ts';
 import type { HoldfastNode, ReplicaOptions } from '../../../src/index.ts';
-import { freeAddresses } from './cluster.ts';
+import { freeAddresses } from '../../support/ports.ts';
 
 /** Replicas in this process, with a discovery that lists those that run or start. */
 export class Service implements AsyncDisposable {

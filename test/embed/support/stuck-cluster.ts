@@ -4,7 +4,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileLogStore, type EmbeddedNode, type StartOptions } from '../../../src/index.ts';
-import { freeAddresses, SETTINGS, until } from './cluster.ts';
+import { until } from '../../support/until.ts';
+import { freeAddresses } from '../../support/ports.ts';
+import { SETTINGS } from './cluster.ts';
 
 export const IDS: readonly string[] = ['a', 'b', 'c'];
 
@@ -68,12 +70,12 @@ export class StuckCluster<Node extends EmbeddedNode> implements AsyncDisposable 
     await Promise.all(ids.map(start));
   }
 
-  ready(ids: readonly string[]): Promise<void> {
+  ready(ids: readonly string[]): Promise<unknown> {
     return until('ready nodes', () => ids.every((id) => this.node(id).status().ready));
   }
 
   /** Waits until each of these nodes has logged such a line. */
-  logged(ids: readonly string[], line: RegExp): Promise<void> {
+  logged(ids: readonly string[], line: RegExp): Promise<unknown> {
     return until(`${line}`, () => ids.every((id) => line.test(this.log(id))));
   }
 

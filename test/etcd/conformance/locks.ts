@@ -3,11 +3,11 @@
  * responses. Only ids and terms may differ, and error codes, since etcd has none for these.
  */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { join } from 'node:path';
 import { Holdfast, MemoryLogStore } from '../../../src/index.ts';
 import type { Draft } from '../../../src/gateways/etcd/api/index.ts';
 import { EtcdClient, type EtcdStream } from '../support/client.ts';
+import { until } from '../../support/until.ts';
 import type { SuiteContext, Suite } from './suite.ts';
 import { startEtcd } from './random-calls/etcd-server.ts';
 
@@ -60,7 +60,7 @@ async function responsesOf(
       () => true,
       () => false,
     );
-  while (!(await isReady())) await sleep(POLL_MS);
+  await until('it is ready', isReady, { withinMs: 120_000, everyMs: POLL_MS });
   for (const ID of LEASES) await client.call('LeaseGrant', { ID, TTL: 60 }).catch(() => undefined);
   await use({ client, note });
   client.close();
@@ -133,7 +133,11 @@ async function queue<Name extends 'Lock' | 'Campaign'>(
   call.send(request);
   call.halfClose();
   const keys = range(Buffer.from(request.name).toString());
-  while ((await client.call('Range', keys)).count < places) await sleep(POLL_MS);
+  await until(
+    'all are in the queue',
+    async () => (await client.call('Range', keys)).count >= places,
+    { withinMs: 120_000, everyMs: POLL_MS },
+  );
   return call;
 }
 

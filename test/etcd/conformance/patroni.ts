@@ -6,6 +6,7 @@ import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessCluster } from '../../../jepsen-lite/real/process-cluster.ts';
+import { until } from '../../support/until.ts';
 import type { SuiteContext, Suite } from './suite.ts';
 import { PostgresServer } from './postgres-server.ts';
 import { leaderOf, withThreeNodes } from './three-nodes.ts';
@@ -49,7 +50,10 @@ async function failOver(
   const first = await leading(servers);
   const second = servers.find((server) => server !== first)!;
   await first.sql('create table rows (id int)');
-  await until('the second server follows', async () => (await rows(second)) === 0);
+  await until('the second server follows', async () => (await rows(second)) === 0, {
+    withinMs: PATIENCE_MS,
+    everyMs: POLL_MS,
+  });
   for (const server of servers) server.watchOver();
   report('Patroni starts two servers of PostgreSQL, one of which leads', true);
 
@@ -63,14 +67,23 @@ async function failOver(
   report('PostgreSQL keeps its leader when that of the nodes is killed', keepsLeader);
   nodes.startNode(leader);
 
-  await until('the row is at both servers', async () => (await rows(second)) === 1);
+  await until('the row is at both servers', async () => (await rows(second)) === 1, {
+    withinMs: PATIENCE_MS,
+    everyMs: POLL_MS,
+  });
   await first.kill();
   const killedMs = performance.now();
-  await until('the other server leads', () => second.isLeader());
+  await until('the other server leads', () => second.isLeader(), {
+    withinMs: PATIENCE_MS,
+    everyMs: POLL_MS,
+  });
   const seconds = Math.round((performance.now() - killedMs) / 1_000);
   // Patroni holds the lock a moment before PostgreSQL accepts writes.
   const isPromoted = async () => (await second.sql('select pg_is_in_recovery()')) === 'f';
-  await until('the other server is promoted', isPromoted);
+  await until('the other server is promoted', isPromoted, {
+    withinMs: PATIENCE_MS,
+    everyMs: POLL_MS,
+  });
   await second.sql('insert into rows values (2)');
   const isWhole = (await rows(second)) === 2;
   report(
@@ -86,17 +99,13 @@ function rows(server: PostgresServer): Promise<number> {
 
 async function leading(servers: readonly PostgresServer[]): Promise<PostgresServer> {
   let leader: PostgresServer | undefined;
-  await until('a server leads', async () => {
-    for (const server of servers) if (await server.isLeader()) leader = server;
-    return leader !== undefined;
-  });
+  await until(
+    'a server leads',
+    async () => {
+      for (const server of servers) if (await server.isLeader()) leader = server;
+      return leader !== undefined;
+    },
+    { withinMs: PATIENCE_MS, everyMs: POLL_MS },
+  );
   return leader!;
-}
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const endMs = performance.now() + PATIENCE_MS;
-  while (!(await holds())) {
-    if (performance.now() > endMs) throw new Error(`not within a minute: ${what}`);
-    await sleep(POLL_MS);
-  }
 }

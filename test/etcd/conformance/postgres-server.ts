@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { ManagedProcess } from '../../../jepsen-lite/real/managed-process.ts';
-import { freePorts } from '../../../jepsen-lite/real/process-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
 
 const run = promisify(execFile);
 

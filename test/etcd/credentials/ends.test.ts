@@ -8,8 +8,8 @@ import { systemEnvironment } from '../../../src/node/index.ts';
 import { RegistryStateMachine } from '../../../src/registry/index.ts';
 import { readStoredRegistry } from '../../../src/server/lifecycle/stored-registry.ts';
 import { openAuthToken, sealAuthToken } from '../../../src/server/auth/auth-tokens.ts';
-import { until } from '../../embed/support/cluster.ts';
 import { certify, type Certified } from '../../embed/support/certificates.ts';
+import { until } from '../../support/until.ts';
 import { ADA, OTHER_ROOT, OWN, ROOT, Site } from './site.ts';
 import { WAYS_IN, type Credential, type WayName } from './ways-in.ts';
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../src/index.ts';
-import { until } from '../../embed/support/cluster.ts';
 import { certify } from '../../embed/support/certificates.ts';
+import { until } from '../../support/until.ts';
 import { ADA, OWN, ROOT, Site } from './site.ts';
 import { WAYS_IN, type Credential, type WayName } from './ways-in.ts';
 

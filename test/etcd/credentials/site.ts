@@ -18,8 +18,10 @@ import {
 import { RegistryStateMachine } from '../../../src/registry/index.ts';
 import { TcpTransport } from '../../../src/transport/index.ts';
 import { parseAddress } from '../../../src/wire/index.ts';
-import { freeAddresses, SETTINGS, until } from '../../embed/support/cluster.ts';
+import { SETTINGS } from '../../embed/support/cluster.ts';
 import { certify, type Certified } from '../../embed/support/certificates.ts';
+import { until } from '../../support/until.ts';
+import { freeAddresses } from '../../support/ports.ts';
 import { https, type Credential, type Target } from './ways-in.ts';
 
 export const ROOT: Certified = await certify('root');

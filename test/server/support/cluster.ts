@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { MemoryLogStore } from '../../../src/log-store/index.ts';
 import type { Channel, ChannelEvents, Request, Response } from '../../../src/protocol/index.ts';
 import { startServer, type RunningServer, type ServerOptions } from '../../../src/server/index.ts';
-import { until } from './network.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/until.ts';
 
 /** Quick elections, yet patient enough for a busy machine. */
 const SETTINGS = { tickMs: 20, heartbeatMs: 60, electionTimeoutMs: 400 };
@@ -16,17 +17,6 @@ export async function occupyPort(): Promise<{ port: number; server: Server }> {
   const address = server.address();
   if (typeof address !== 'object' || address === null) throw new Error('no port');
   return { port: address.port, server };
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const held = await Promise.all(Array.from({ length: count }, occupyPort));
-  await Promise.all(
-    held.map(async ({ server }) => {
-      server.close();
-      await once(server, 'close');
-    }),
-  );
-  return held.map(({ port }) => port);
 }
 
 /** Three nodes on loopback, in this process. */
@@ -72,7 +62,7 @@ export class TestCluster {
       const known = [...this.servers.values()].map((server) => server.node.status().leader);
       return known.every((id) => id === known[0]) ? this.servers.get(known[0] ?? '') : undefined;
     };
-    await until(() => leading() !== undefined, 'there is a leader');
+    await until('there is a leader', () => leading() !== undefined);
     return leading()!;
   }
 
@@ -110,7 +100,7 @@ export class Asker implements ChannelEvents {
   /** The first response. */
   async ask(request: Unnumbered): Promise<Response> {
     const id = this.send(request);
-    await until(() => this.of(id).length > 0, `an answer to ${request.type}`);
+    await until(`an answer to ${request.type}`, () => this.of(id).length > 0);
     return this.of(id)[0]!;
   }
 

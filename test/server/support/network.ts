@@ -32,17 +32,6 @@ function setTimer(delayMs: number, callback: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-/** Waits until something holds; fails after a generous deadline. */
-export async function until(holds: () => boolean, what: string): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`never: ${what}`);
-    await new Promise<void>((resolve) => {
-      setTimeout(resolve, 1);
-    });
-  }
-}
-
 /** A service behind a real port. */
 export class NetworkService extends TestService {
   readonly transport: TcpTransport;

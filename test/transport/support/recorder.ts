@@ -97,17 +97,6 @@ export const systemEnvironment: TransportEnvironment = {
   random: () => Math.random(),
 };
 
-const DEADLINE_MS = 20_000;
-
-/** Waits until the condition holds; fails with `what` when it does not within a generous time. */
-export async function eventually(what: string, condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`did not happen: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-}
-
 export function heartbeat(from: string, to: string, round: number): PeerMessage {
   const base = { from: nodeId(from), to: nodeId(to), term: 1 as Term };
   return { type: 'heartbeatRequest', ...base, round, commit: 0 as LogIndex };

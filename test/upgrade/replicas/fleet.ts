@@ -5,9 +5,9 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../../../jepsen-lite/real/guard.ts';
-import { freePorts } from '../../../jepsen-lite/real/process-cluster.ts';
 import { entryOf, type Build } from '../builds.ts';
 import type { Ending } from '../nodes.ts';
+import { freePorts } from '../../support/ports.ts';
 import type { ReplicaSettings } from './settings.ts';
 
 const MAIN = new URL('./replica-main.js', import.meta.url);

@@ -5,9 +5,9 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { FileLogStore, Holdfast, type RegistryNodeOptions } from 'holdfast';
+import { until } from '../../../support/until.ts';
 
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
@@ -90,6 +90,9 @@ const node = await Holdfast.start({
 });
 await node.waitForLeader({ timeout: '1m' });
 const POLL_MS = 5;
-while ((node.status().level?.level ?? 0) < 3) await sleep(POLL_MS);
+await until('level 3', () => (node.status().level?.level ?? 0) >= 3, {
+  withinMs: 120_000,
+  everyMs: POLL_MS,
+});
 console.log('enabled capabilities for version 3.4');
 console.log(`published ${node.id}`);

@@ -1,8 +1,8 @@
 /** Makes the same random calls to two servers, and requires the same responses. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { EtcdClient, type AnyCall } from '../../support/client.ts';
+import { until } from '../../../support/until.ts';
 import { RandomCalls } from './random-calls.ts';
 import { ComparedWatches } from './watches.ts';
 
@@ -80,7 +80,7 @@ export async function ready(client: EtcdClient): Promise<void> {
       () => true,
       () => false,
     );
-  while (!(await works())) await sleep(POLL_MS);
+  await until('the server works', works, { withinMs: 120_000, everyMs: POLL_MS });
 }
 
 function demandSame(what: () => string, etcd: unknown, node: unknown): void {

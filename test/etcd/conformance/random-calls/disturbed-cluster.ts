@@ -1,8 +1,9 @@
 /** Three nodes in this process, whose disks can be slowed down or stalled. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../../../src/index.ts';
-import { freeAddresses, until } from '../../../embed/support/cluster.ts';
 import { EtcdClient } from '../../support/client.ts';
+import { until } from '../../../support/until.ts';
+import { freeAddresses } from '../../../support/ports.ts';
 import { ready } from './comparison.ts';
 import { RAISED } from './raised-limits.ts';
 

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newestEtcd } from '../../../../bench/peers/newest-etcd.ts';
-import { freePorts } from '../../../../jepsen-lite/real/process-cluster.ts';
 import type { Guard } from '../../../../jepsen-lite/real/guard.ts';
+import { freePorts } from '../../../support/ports.ts';
 
 /** Resolves to the address of its clients once it has started. */
 export async function startEtcd(
