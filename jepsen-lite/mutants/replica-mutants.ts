@@ -83,7 +83,7 @@ const bugs: readonly Mutant[] = [
     id: 'drain-cut-off',
     breaks: 'a replica that was replaced ends while its service drains',
     file: REPLICA,
-    text: 'if (isRemoved && !this.#isDraining)',
+    text: "if (isRemoved && type === 'leaving')",
     replacement: 'if (isRemoved)',
   },
   {

@@ -42,3 +42,8 @@ export interface ReplicaStatus {
   /** On the leader: all replicas. Elsewhere: the members, as the leader last reported them. */
   readonly replicas: readonly ReplicaSummary[];
 }
+
+/** A status carries the readiness as its sentence, which is empty only for a ready replica. */
+export function isReplicaReady({ waitsFor }: Pick<ReplicaStatus, 'waitsFor'>): boolean {
+  return waitsFor === '';
+}

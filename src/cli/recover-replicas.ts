@@ -114,7 +114,7 @@ function obstacle(replica: OfferResponse, clusterId: string): string | undefined
     return `is stopping, ${old}: repeat this once it has exited; for 0.4.0, ${BY_BACKUP}`;
   }
   if (known[0]) return `follows the leader at ${known[0].address}, ${NOT_NEEDED}`;
-  if (node?.voters === 0 || replica.clusterId === '') return 'is starting: repeat the command';
+  if (isOpeningStore(replica) || replica.clusterId === '') return 'is starting: repeat the command';
   if (replica.clusterId === clusterId) return undefined;
   return `belongs to ${replica.clusterId}, and others to ${clusterId}: use --endpoints to choose`;
 }
@@ -137,6 +137,11 @@ function consequences({ survivors, silent }: Findings): string[] {
   ];
 }
 
+/** A replica that starts or recovers reports a log without voters. A spare reports no log. */
+function isOpeningStore({ node }: OfferResponse): boolean {
+  return node?.voters === 0;
+}
+
 /** Asks one replica to recover, and returns the new cluster's id once that replica leads. */
 async function recoverAt(
   ask: (abandon?: string) => Promise<OfferResult>,
@@ -151,8 +156,7 @@ async function recoverAt(
       if (result.isVacant === true) break;
     } else if (descendsFrom(result.clusterId, clusterId)) {
       if (result.node?.isLeader === true) return result.clusterId;
-    } else if (result.node?.voters !== 0) {
-      // While a replica recovers, it reports a log without voters. A spare reports none otherwise.
+    } else if (!isOpeningStore(result)) {
       const text = `${result.id} did not start the recovery, because it sees a leader or was busy`;
       throw new HoldfastError(
         'configuration-mismatch',

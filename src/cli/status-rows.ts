@@ -1,6 +1,6 @@
 /** Collects the rows of the command `status`, and waits until they show a ready cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { memberAt, namesMemberAt, type ReplicaSummary } from '../base/index.ts';
+import { memberAt, namesMemberAt, type ReplicaSummary, isReplicaReady } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../client/index.ts';
 import { membersIn, replicasIn, withoutLogin, type KnownNode } from './cluster-status.ts';
 import { rejected } from './exit.ts';
@@ -17,7 +17,7 @@ export interface StatusRow extends EndpointStatus {
  * earlier releases, which do not report readiness.
  */
 export function isReady({ status }: EndpointStatus): boolean | undefined {
-  return status === undefined || status.replica?.waitsFor ? false : status.ready;
+  return !status || (status.replica && !isReplicaReady(status.replica)) ? false : status.ready;
 }
 
 /** Whether the row is an unreachable spare, which does not count as a missing member. */

@@ -6,6 +6,7 @@ import type { ReplicaSettings } from './contract.ts';
 import type { Search } from './leader-search.ts';
 import type { NodeSlot } from './node-slot.ts';
 import type { Notices } from './notices.ts';
+import { waitsFor, type Wait } from './readiness.ts';
 import { relationOf, type Relation } from './recognition.ts';
 
 /** The longest wait for discovery and its addresses before a node resumes on its store. */
@@ -83,24 +84,21 @@ export class Affiliation {
   /**
    * Resumes on the store once the discovered replicas have responded. Until then, one of them may
    * belong to a restore of this cluster, or run on a copy of this store.
-   * @returns what it still waits for; '' once the node has started
+   * @returns what it still waits for; undefined once the node has started
    */
-  survey(): string {
+  survey(): Wait | undefined {
     const { environment, search } = this.#parts;
     const { listing, neighbors } = search;
     const newer = neighbors.responses().find((one) => this.#relation(one).endsWith('successor'));
-    if (newer !== undefined) {
-      const effect = "which may have replaced this replica's cluster";
-      return `${newer.address} belongs to a restored cluster, ${effect}`;
-    }
+    if (newer !== undefined) return { type: 'restored', address: newer.address };
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
-    if (copy !== undefined) return copyAt(copy.address);
+    if (copy !== undefined) return { type: 'copy', address: copy.address };
     const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
-    if (!isOver) return 'it is asking the other replicas whether its data is still current';
+    if (!isOver) return { type: 'surveying' };
     this.resume();
-    return '';
+    return undefined;
   }
 
   resume(): void {
@@ -124,7 +122,7 @@ export class Affiliation {
       notices.foundOtherCluster(own, clusterId, address);
     } else if (relation === 'successor') this.#yieldTo(response);
     else if (relation === 'inferior-copy') {
-      notices.repeat('error', copyAt(address));
+      notices.repeat('error', waitsFor({ type: 'copy', address }));
     } else if (relation === 'superior-copy') {
       superseded('data-in-use', `${address} runs on a copy of this store, and has taken over`);
     }
@@ -200,10 +198,6 @@ export class Affiliation {
     this.boundId = clusterId;
     environment.log('warn', `${text}: this replica empties its store, and joins the new cluster`);
   }
-}
-
-function copyAt(address: string): string {
-  return `${address} runs on a copy of this replica's store: stop the replica at that address`;
 }
 
 const TO_RESCUE =

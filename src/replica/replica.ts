@@ -1,18 +1,18 @@
 /**
  * One of many identical processes. It finds its cluster or bootstraps one, offers itself to the
  * leader, and runs a node while the leader wants it as a member.
- *
- *     waiting ──has a role, and the data are replicated──> ready ──leave──> leaving ──> ended
  */
 import { HoldfastError, messageOf, handOverLateMs, STOP_STEP_MS } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
 import { Affiliation, supersededError } from './affiliation.ts';
-import { bootstrapBlocker, IF_LOST, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
+import { bootstrapBlocker, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
 import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
+import { FIRST_PHASE, nextPhase, type HandOver, type Phase, type ReplicaEvent } from './phase.ts';
+import { waitsFor, type Readiness, type Wait } from './readiness.ts';
 import { Search } from './leader-search.ts';
 import { Absence, isSoleSurvivor, partnersOf } from './sole-survivor.ts';
 
@@ -56,22 +56,17 @@ export class Replica {
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
+  #phase: Phase = FIRST_PHASE;
   #placement: Placement | undefined;
   #placedAtMs: number;
-  #readyAtMs: number | undefined;
   #hadOthersAtMs = -Infinity;
-  #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
-  /** Between `announceLeaving` and `leave`: the program still needs this replica. */
-  #isDraining = false;
   /**
    * The time since which nothing has kept this replica from going on alone, by a bootstrap or as
    * the survivor of two; Infinity while something does.
    */
   #unblockedSinceMs = Infinity;
-  #waitsFor = 'it is looking for its cluster';
   #hadLeader = false;
   #cancelTimer: () => void = () => undefined;
-  #isOver = false;
 
   constructor(settings: ReplicaSettings, host: ReplicaHost) {
     this.#settings = settings;
@@ -130,7 +125,7 @@ export class Replica {
     return {
       role: this.#slot.raft === undefined ? 'spare' : asMember,
       zone,
-      waitsFor: this.#readyAtMs === undefined ? this.#waitsFor : '',
+      waitsFor: waitsFor(this.#phase.readiness),
       otherCluster: this.#notices.otherCluster,
       wantedVoters: this.#placement?.wantedVoters ?? voters,
       replicas,
@@ -142,7 +137,8 @@ export class Replica {
     const { id, address } = this.#settings;
     const { knownId: clusterId, hasCluster, startId } = this.#cluster;
     // A leaving replica must not recover: it would end after the others have given up their data.
-    const isEnding = this.#isOver || (offer.abandon !== undefined && this.#leaving !== undefined);
+    const isLeaving = this.#phase.handOver !== undefined;
+    const isEnding = this.#hasEnded || (offer.abandon !== undefined && isLeaving);
     const own = { id, address, hasCluster, clusterId, ...(isEnding ? {} : { startId }) };
     const response = { ...own, node: this.#cluster.position(), known: [] };
     if (offer.abandon !== undefined) {
@@ -188,10 +184,7 @@ export class Replica {
    * members until then, and the node too if no other replica takes over.
    */
   announceLeaving(handOverMs: number): void {
-    if (this.#isOver || this.#leaving !== undefined) return;
-    this.#isDraining = true;
-    this.#leaving = { sinceMs: this.#host.environment.now(), forMs: handOverMs };
-    this.#tick();
+    if (this.#beginHandOver('announce', handOverMs)) this.#tick();
   }
 
   /**
@@ -199,11 +192,7 @@ export class Replica {
    * ends after `handOverMs` at the latest.
    */
   leave(handOverMs: number): void {
-    this.#isDraining = false;
-    const sinceMs = this.#host.environment.now();
-    const untilMs = (this.#leaving?.sinceMs ?? 0) + (this.#leaving?.forMs ?? Infinity);
-    if (this.#isOver || sinceMs + handOverMs >= untilMs) return;
-    this.#leaving = { sinceMs, forMs: handOverMs };
+    if (!this.#beginHandOver('leave', handOverMs)) return;
     // Without time to hand over, send no `leaving` offer: it would start a membership change, which
     // may not finish without this replica.
     if (handOverMs === 0) this.#end(undefined);
@@ -214,6 +203,25 @@ export class Replica {
   fail(error: unknown): void {
     const isOurs = error instanceof HoldfastError;
     this.#end(isOurs ? error : new HoldfastError('internal', messageOf(error), { cause: error }));
+  }
+
+  #on(event: ReplicaEvent): void {
+    this.#phase = nextPhase(this.#phase, event);
+  }
+
+  /** Returns whether this has begun or shortened the hand-over. */
+  #beginHandOver(type: 'announce' | 'leave', forMs: number): boolean {
+    const handOver = { sinceMs: this.#host.environment.now(), forMs };
+    this.#on({ type, handOver });
+    return this.#phase.handOver === handOver;
+  }
+
+  #report(readiness: Readiness): void {
+    this.#on({ type: 'readiness', readiness });
+  }
+
+  get #hasEnded(): boolean {
+    return this.#phase.type === 'ended';
   }
 
   get #mayCreate(): boolean {
@@ -235,7 +243,7 @@ export class Replica {
   #offer(): Offer {
     const { id, address, zone, versions } = this.#settings;
     const nowMs = this.#host.environment.now();
-    const leaving = this.#leaving;
+    const { readiness, handOver: leaving } = this.#phase;
     let state: Offer['state'] = 'up';
     const { ready, role } = this.#slot.status() ?? {};
     if (leaving)
@@ -248,7 +256,7 @@ export class Replica {
       ...versions,
       clusterId: this.clusterId,
       uptimeMs: nowMs - this.#startedAtMs,
-      readyMs: this.#readyAtMs === undefined ? undefined : nowMs - this.#readyAtMs,
+      readyMs: readiness.type === 'ready' ? nowMs - readiness.atMs : undefined,
       isFilled: ready === true,
       hasStoreFailed: this.#slot.raft?.hasStoreFailed,
       isLeader: role === 'leader',
@@ -257,20 +265,19 @@ export class Replica {
 
   #tick(): void {
     this.#cancelTimer();
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     const nowMs = this.#host.environment.now();
     if (this.#memberAddresses().length > 1) this.#hadOthersAtMs = nowMs;
     const follows = this.#isCalm && this.#search.leader !== undefined;
     const isIdle = follows && this.#slot.raft?.isIdle === true;
     if (!isIdle || nowMs - this.#placedAtMs >= IDLE_OFFER_MS) this.#advance(nowMs);
-    if (this.#isOver) return;
+    if (this.#hasEnded) return;
     const pauseMs = this.#isCalm ? OFFER_MS : QUICK_OFFER_MS;
     this.#cancelTimer = this.#host.environment.setTimer(pauseMs, () => this.#tick());
   }
 
   get #isCalm(): boolean {
-    const isReady = this.#readyAtMs !== undefined && this.#leaving === undefined;
-    return isReady && this.#placement?.waitsFor === '' && this.#hadLeader;
+    return this.#phase.type === 'ready' && this.#placement?.waitsFor === '' && this.#hadLeader;
   }
 
   #advance(nowMs: number): void {
@@ -282,23 +289,25 @@ export class Replica {
       this.#search.offer([...this.#memberAddresses(), ...(leader === undefined ? [] : [leader])]);
     } else {
       const replicas = (own?.replicas() ?? []).map(({ address }) => address);
-      this.#search.scan(replicas, this.#leaving !== undefined);
+      this.#search.scan(replicas, this.#phase.handOver !== undefined);
       this.#placed(placement, this.clusterId);
     }
-    const surveys = this.#cluster.isSurveying ? this.#cluster.survey() : '';
+    const survey = this.#cluster.isSurveying ? this.#cluster.survey() : undefined;
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
     this.#absence.tick(nowMs, hasLeader);
     if (hasLeader) this.#unblockedSinceMs = Infinity;
     else if (this.#cluster.hasCluster) this.#continueIfSoleSurvivor();
-    if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
-    else if (this.#readyAtMs === undefined) this.#wait(hasLeader, surveys);
-    else if (!this.#cluster.isSurveying) this.#slot.remember(this.clusterId);
+    const phase = this.#phase;
+    if (phase.type === 'leaving') this.#endIfDue(phase.handOver);
+    else if (phase.type === 'waiting') this.#wait(hasLeader, survey);
+    else if (phase.type === 'ready' && !this.#cluster.isSurveying)
+      this.#slot.remember(this.clusterId);
     this.#hadLeader = hasLeader;
   }
 
   #responded(response: OfferResponse): boolean {
     const { placement, clusterId } = response;
-    if (this.#isOver || !this.#cluster.meet(response) || placement === undefined) return false;
+    if (this.#hasEnded || !this.#cluster.meet(response) || placement === undefined) return false;
     this.#cluster.resume();
     this.#placed(placement, clusterId);
     return true;
@@ -306,22 +315,23 @@ export class Replica {
 
   #placed(placement: Placement, clusterId: string): void {
     const { environment } = this.#host;
-    const { members, removedAt, lacks, waitsFor } = placement;
+    const { members, removedAt, lacks, waitsFor: reason } = placement;
+    const { type, readiness, handOver } = this.#phase;
     this.#placement = placement;
     this.#placedAtMs = environment.now();
-    this.#waitsFor = waitsFor;
-    if (this.#readyAtMs !== undefined) this.#cluster.boundId = clusterId;
-    if (this.#leaving !== undefined) {
+    if (reason !== '') this.#report({ type: 'placing', reason });
+    if (readiness.type === 'ready') this.#cluster.boundId = clusterId;
+    if (handOver !== undefined) {
       // A leaving replica ends once it is removed. It keeps its store, from which the next start on
       // this host learns that a cluster exists.
       const isRemoved = removedAt > 0 && (!this.#slot.hasData || this.#slot.endsBy(removedAt));
-      if (isRemoved && !this.#isDraining) this.#end(undefined, true);
+      if (isRemoved && type === 'leaving') this.#end(undefined, true);
       return;
     }
     if (lacks !== '') {
       const text = `this replica cannot hold the cluster's data: ${lacks}`;
       const code = placement.lacksMemory === true ? 'state-full' : 'wrong-version';
-      if (this.#readyAtMs === undefined) return this.fail(new HoldfastError(code, text));
+      if (type === 'waiting') return this.fail(new HoldfastError(code, text));
       this.#notices.repeat('error', text);
     }
     if (members.some(({ id }) => id === this.#settings.id)) {
@@ -330,16 +340,13 @@ export class Replica {
     } else if (removedAt > 0) {
       this.#slot.drop(removedAt);
     }
-    if (waitsFor === '') this.#becomeReady(clusterId);
+    if (reason === '') this.#becomeReady(clusterId);
   }
 
-  /**
-   * Marks the replica ready for good: a later fault of the cluster must not make the orchestrator
-   * take the whole service down.
-   */
   #becomeReady(clusterId: string): void {
-    if (this.#readyAtMs !== undefined || !this.#slot.remember(clusterId)) return;
-    this.#readyAtMs = this.#host.environment.now();
+    if (this.#phase.type !== 'waiting') return;
+    if (!this.#slot.remember(clusterId)) return this.#report({ type: 'recording' });
+    this.#report({ type: 'ready', atMs: this.#host.environment.now() });
     this.#cluster.boundId = clusterId;
     this.#host.environment.log('info', `ready as a ${this.status().role}`);
     this.#settleReady(undefined);
@@ -357,8 +364,8 @@ export class Replica {
     return ready === true && result !== undefined && 'reason' in result && result.isRejected;
   }
 
-  /** @param surveys what the replica waits for before it resumes on its store */
-  #wait(hasLeader: boolean, surveys: string): void {
+  /** @param survey what the replica waits for before it resumes on its store */
+  #wait(hasLeader: boolean, survey: Wait | undefined): void {
     const nowMs = this.#host.environment.now();
     const { hasCluster, boundId, hasData, knownId } = this.#cluster;
     const { role, ready } = this.#slot.status() ?? {};
@@ -366,12 +373,11 @@ export class Replica {
     if (leadsAlone || this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
     if (!hasLeader && !hasCluster) this.#bootstrapIfAlone();
     else if (!hasLeader) {
-      const silent = `no leader of its cluster ${knownId} responds`;
-      this.#waitsFor = surveys || `${silent}: a majority of the voters must run. ${IF_LOST}`;
+      this.#report(survey ?? { type: 'leaderless', clusterId: knownId });
       const isForgotten = boundId === '' && nowMs - this.#placedAtMs > FORGET_CLUSTER_MS;
       if (isForgotten && !hasData) this.#slot.drop(0);
     }
-    this.#notices.waits(this.#waitsFor, nowMs - this.#startedAtMs);
+    this.#notices.waits(waitsFor(this.#phase.readiness), nowMs - this.#startedAtMs);
   }
 
   #view(): BootstrapView {
@@ -402,7 +408,7 @@ export class Replica {
     const view = this.#view();
     const blocker = bootstrapBlocker(view);
     this.#placement = undefined;
-    this.#waitsFor = blocker ?? 'it is about to bootstrap a cluster';
+    this.#report(blocker ?? { type: 'bootstrapping' });
     // On one machine each replica listens before it asks all others, so one of any two sees the
     // other at once.
     const isCertain = view.expected !== undefined || this.#isAlone(-Infinity);
@@ -428,8 +434,7 @@ export class Replica {
     this.#host.environment.log('warn', text);
   }
 
-  #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {
-    if (this.#isDraining) return;
+  #endIfDue({ sinceMs, forMs }: HandOver): void {
     const passedMs = this.#host.environment.now() - sinceMs;
     const { hasData } = this.#cluster;
     const noticeMs = this.#search.leader ? STOP_STEP_MS.leaveNotice : 0;
@@ -445,8 +450,8 @@ export class Replica {
 
   /** @param edit a last change of the store */
   #end(why: HoldfastError | undefined, isRemoved = false, edit?: StoreEdit): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#hasEnded) return;
+    this.#on({ type: 'end' });
     this.#cancelTimer();
     const settle = (): void => {
       this.#settleReady(

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bootstrapBlocker, type BootstrapView } from '../../src/replica/bootstrap-rule.ts';
 import type { Neighbor } from '../../src/replica/neighbors.ts';
+import { waitsFor } from '../../src/replica/readiness.ts';
 import type { OfferResponse } from '../../src/transport/index.ts';
 
 const NOW_MS = 100_000;
@@ -16,7 +17,8 @@ function neighbor(address: string, more: Partial<OfferResponse> = {}): Neighbor 
 /** The replica `own` is at `b:1`. Returns 'none' without an obstacle. */
 function obstacle(more: Partial<BootstrapView>, ...neighbors: Neighbor[]): string {
   const own = { id: 'own', address: 'b:1', mayCreate: true, discovered: ['b:1'] };
-  return bootstrapBlocker({ ...own, neighbors, nowMs: NOW_MS, ...more }) ?? 'none';
+  const wait = bootstrapBlocker({ ...own, neighbors, nowMs: NOW_MS, ...more });
+  return wait === undefined ? 'none' : waitsFor(wait);
 }
 
 test('[REPLICA-1] the lowest address bootstraps, if `create` allows it', () => {

@@ -1,4 +1,4 @@
-import { REPLICA_ROLES, type ReplicaStatus } from '../../base/index.ts';
+import { REPLICA_ROLES, type ReplicaStatus, isReplicaReady } from '../../base/index.ts';
 import { gauge, type Metric } from '../../metrics/index.ts';
 
 /**
@@ -17,7 +17,7 @@ export function replicaMetrics(status: ReplicaStatus, isLeader: boolean): Metric
     gauge(
       'holdfast_replica_ready',
       '1 once this replica has finished starting and is ready.',
-      Number(status.waitsFor === ''),
+      Number(isReplicaReady(status)),
     ),
     gauge(
       'holdfast_replica_other_cluster',

@@ -1,5 +1,5 @@
 /** The real `ReplicaHost`: the port, the store, and the nodes that a `Replica` starts. */
-import { NEWEST_LEVEL, RELEASE, type ReplicaStatus } from '../../base/index.ts';
+import { NEWEST_LEVEL, RELEASE, type ReplicaStatus, isReplicaReady } from '../../base/index.ts';
 import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
@@ -125,7 +125,7 @@ export class ReplicaProcess {
       id,
       address,
       role: this.#isClosed ? 'stopped' : 'spare',
-      ready: !this.#isClosed && replica.waitsFor === '',
+      ready: !this.#isClosed && isReplicaReady(replica),
       term: 0,
       leader,
       leaderAddress,

@@ -7,10 +7,12 @@ import type { SnapshotFailure } from '../runtime/contract.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { takeSnapshot, MAX_CHUNK_BYTES } from './snapshot-stream.ts';
-import type { SnapshotThrottle, SaveEffort, SnapshotStream } from './snapshot-stream.ts';
+import type { SnapshotThrottle, SnapshotStream } from './snapshot-stream.ts';
 import { isLarge, SnapshotSchedule } from './snapshot-schedule.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import type { RestartCosts } from './restart-costs.ts';
+import { blocker, nextPhase, type Conditions, type SaveReason } from './saver-phase.ts';
+import type { SaverEvent, SaverPhase } from './saver-phase.ts';
 import { UnsavedPermissions } from './unsaved-permissions.ts';
 
 /**
@@ -58,6 +60,13 @@ interface Request {
   readonly reject: (error: HoldfastError) => void;
 }
 
+interface Save {
+  readonly throttle: SnapshotThrottle;
+  readonly startedAtMs: number;
+  /** The requests that this snapshot serves: all that came before it was taken. */
+  readonly requests: Request[];
+}
+
 /**
  * Saves one snapshot at a time. A scheduled snapshot (see `SnapshotSchedule`) that falls due during
  * a save is skipped, but later ones are taken (openraft dropped them all).
@@ -71,15 +80,11 @@ export class SnapshotSaver {
   readonly #raft: Raft;
   readonly #store: LogStore;
   readonly #stateMachine: StateMachine;
-  readonly #applied: () => AppliedPosition;
-  readonly #isReplaying: () => boolean;
-  readonly #isAllowedAt: SaverHooks['isAllowedAt'];
+  readonly #hooks: SaverHooks;
   readonly #costs: RestartCosts;
   readonly #schedule: SnapshotSchedule;
   readonly #permissions: UnsavedPermissions;
-  /** The throttle of the snapshot that is being saved. */
-  #throttle: SnapshotThrottle | undefined;
-  #isUnthrottled = false;
+  #phase: SaverPhase<Save> = { type: 'idle' };
   /**
    * How many scheduled snapshots are overdue, for example because they fell within a batch or the
    * replay of the stored log.
@@ -87,15 +92,11 @@ export class SnapshotSaver {
   #overdueCount = 0;
   /** The size of the state after the last applied entry; undefined before the first. */
   #bytes: number | undefined;
-  #stopped = false;
   #hasLoggedSizeError = false;
   #hasLoggedLargeChunk = false;
   /** Requests that wait for the next snapshot. */
-  #requests: Request[] = [];
-  /** Requests that wait for the snapshot in progress: all that came before it was taken. */
-  #served: Request[] = [];
+  readonly #requests: Request[] = [];
   #failure: SnapshotFailure | undefined;
-  #startedAt = 0;
   #last: SavedSnapshot | undefined;
   /**
    * How many hosted machines the state had dropped: in the last snapshot, and when a snapshot was
@@ -108,16 +109,14 @@ export class SnapshotSaver {
     raft: Raft,
     store: LogStore,
     stateMachine: StateMachine,
-    { applied, isReplaying, costs, isAllowedAt }: SaverHooks,
+    hooks: SaverHooks,
   ) {
     this.#runtime = runtime;
     this.#raft = raft;
     this.#store = store;
     this.#stateMachine = stateMachine;
-    this.#applied = applied;
-    this.#isReplaying = isReplaying;
-    this.#isAllowedAt = isAllowedAt;
-    this.#costs = costs;
+    this.#hooks = hooks;
+    this.#costs = hooks.costs;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
     this.#schedule = new SnapshotSchedule(snapshotEveryEntries, snapshotEveryBytes, {
       shareOf: (index) => this.#staggerAt(index),
@@ -126,8 +125,26 @@ export class SnapshotSaver {
     this.#permissions = new UnsavedPermissions(stateMachine);
   }
 
-  get #saving(): boolean {
-    return this.#throttle !== undefined;
+  #on(event: SaverEvent<Save>): void {
+    this.#phase = nextPhase(this.#phase, event);
+    if (this.#phase.type === 'saving-at-stop') this.#phase.save.throttle.unthrottle();
+  }
+
+  #blocker(reason: SaveReason, position: AppliedPosition): keyof Conditions | undefined {
+    const replaying = this.#hooks.isReplaying();
+    const suspect = this.#stateMachine.isSuspect === true;
+    const conditions = {
+      stopped: this.#phase.type === 'stopped',
+      saving: this.#phase.save !== undefined,
+      unreadable: position === undefined,
+      forbidden: position !== undefined && !this.#hooks.isAllowedAt(position),
+      replaying,
+      replayingLarge: replaying && this.#overdueCount === 1 && isLarge(this.#bytes ?? 0),
+      suspect,
+      keepsLog: suspect && this.#overdueCount < MAX_OVERDUE_IF_SUSPECT,
+      failed: this.#failure !== undefined,
+    };
+    return blocker(conditions, reason);
   }
 
   /** This node's rank among the members, from 0 to 1. It staggers their snapshots. */
@@ -156,9 +173,7 @@ export class SnapshotSaver {
   /**
    * Takes a snapshot if one is due. Call right after each entry is applied, so that the snapshot
    * shows the state at that entry. Within a batch the state is ahead, so the snapshot waits for
-   * `isLast`. A large state is slow to save, so its snapshot also waits for the replay after a
-   * start. That wait ends when a second snapshot is due, so that a node that is killed repeatedly
-   * makes progress.
+   * `isLast`.
    */
   applied(entry: Entry, isLast: boolean): void {
     const bytes = this.#stateBytes();
@@ -167,20 +182,12 @@ export class SnapshotSaver {
     this.#saveDrop();
     const commands = entry.type === 'command' ? this.#runtime.countJoined?.(entry.data) : 1;
     if (this.#schedule.passed(entry, bytes, commands)) this.#overdueCount += 1;
-    if (this.#overdueCount === 0 || !isLast || !this.#isAllowedAt(entry)) return;
-    if (this.#keepsLog) return;
-    if (this.#overdueCount === 1 && isLarge(bytes) && this.#isReplaying()) return;
+    if (this.#overdueCount === 0 || !isLast) return;
+    const blocked = this.#blocker('scheduled', entry);
+    if (blocked !== undefined && blocked !== 'saving') return;
     this.#overdueCount = 0;
-    if (this.#saving) this.#schedule.missed();
+    if (blocked === 'saving') this.#schedule.missed();
     else this.#save(entry);
-  }
-
-  /**
-   * Whether snapshots are postponed to keep the log of a suspect state; see
-   * `StateMachine.isSuspect`.
-   */
-  get #keepsLog(): boolean {
-    return this.#stateMachine.isSuspect === true && this.#overdueCount < MAX_OVERDUE_IF_SUSPECT;
   }
 
   /**
@@ -228,8 +235,8 @@ export class SnapshotSaver {
    */
   tick(): void {
     this.serveRequests();
-    const position = this.#saving || this.#isReplaying() ? undefined : this.#applied();
-    if (position === undefined || !this.#isAllowedAt(position) || this.#keepsLog) return;
+    const position = this.#hooks.applied();
+    if (position === undefined || this.#blocker('tick', position) !== undefined) return;
     const nowMs = this.#runtime.environment.now();
     // Cached, so that an idle node does not ask the state machine at every tick.
     this.#bytes ??= this.#stateBytes();
@@ -244,14 +251,13 @@ export class SnapshotSaver {
 
   /** Whether hosted machines call for a fresh snapshot, and a right one can be saved at once. */
   get canRefresh(): boolean {
-    if (!(this.hasMachines || this.#drops > 0) || this.#failure !== undefined) return false;
-    const position = this.#applied();
-    return this.#stateMachine.isSuspect !== true && (!position || this.#isAllowedAt(position));
+    const isWanted = this.hasMachines || this.#drops > 0;
+    return isWanted && this.#blocker('repair', this.#hooks.applied()) === undefined;
   }
 
   /** Begins a snapshot, unless one is under way. A failure is logged. */
   refresh(): void {
-    if (!this.#saving && this.#requests.length === 0) this.saveNow().catch(() => undefined);
+    if (!this.#phase.save && this.#requests.length === 0) this.saveNow().catch(() => undefined);
   }
 
   /** Saves the current state now; resolves to its log index. */
@@ -269,30 +275,30 @@ export class SnapshotSaver {
    */
   verdictAtStop(withinMs: number): 'save' | 'needless' | 'too-slow' {
     const bytes = this.#bytes ?? 0;
-    const throttle = this.#awaitedAtStop;
+    const throttle = this.#awaitedAtStop?.throttle;
     const durationMs = this.#costs.durationMs(bytes - (throttle?.effort.bytes ?? 0));
     const leastGainMs = Math.max(STOPPING.leastGainMs, STOPPING.gainPerDuration * durationMs);
     const isNeeded = this.#lacksPermissions || this.hasMachines;
     const pays = isNeeded || this.#costs.gainMs(bytes, 'snapshot') > leastGainMs;
-    const isWanted = this.hasUnsavedDrop || throttle !== undefined || (pays && !this.#keepsLog);
-    if (this.#isReplaying() || !isWanted) return 'needless';
+    const reason = this.hasUnsavedDrop || throttle ? 'unfinished' : pays ? 'restart' : undefined;
+    if (reason === undefined || this.#blocker(reason, undefined) !== undefined) return 'needless';
     // After a machine was dropped, try to save however long it takes: without a snapshot, the next
     // start needs that machine's code.
     return (this.hasUnsavedDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
   }
 
   /** The snapshot in progress, if a stopping node should finish it instead of starting another. */
-  get #awaitedAtStop(): SnapshotThrottle | undefined {
+  get #awaitedAtStop(): Save | undefined {
     const needsNewest = this.hasUnsavedDrop || this.hasMachines;
-    return isLarge(this.#bytes ?? 0) && !needsNewest ? this.#throttle : undefined;
+    return isLarge(this.#bytes ?? 0) && !needsNewest ? this.#phase.save : undefined;
   }
 
   /** Saves the state without throttling, or finishes the snapshot in progress. */
   saveAtStop(): Promise<LogIndex> {
-    this.#isUnthrottled = true;
-    this.#throttle?.unthrottle();
-    if (this.#awaitedAtStop === undefined) return this.saveNow();
-    return new Promise((resolve, reject) => this.#served.push({ resolve, reject }));
+    this.#on({ type: 'hurry' });
+    const save = this.#awaitedAtStop;
+    if (save === undefined) return this.saveNow();
+    return new Promise((resolve, reject) => save.requests.push({ resolve, reject }));
   }
 
   /**
@@ -300,7 +306,7 @@ export class SnapshotSaver {
    * Returns 0 during the replay after a start, or if a snapshot is already due.
    */
   #payback(bytes: number): number {
-    if (this.#overdueCount > 0 || this.#isReplaying()) return 0;
+    if (this.#overdueCount > 0 || this.#hooks.isReplaying()) return 0;
     const costMs = RUNNING.gainPerSave * this.#costs.saveMs(bytes);
     return this.#costs.gainMs(bytes, 'attempt') / Math.max(RUNNING.leastGainMs, costMs);
   }
@@ -320,28 +326,20 @@ export class SnapshotSaver {
    * half of it, and a snapshot would persist that.
    */
   stop(): void {
-    this.#stopped = true;
-    this.#served.push(...this.#requests);
-    this.#requests = [];
-    this.#rejectServed(new HoldfastError('stopped', `node ${this.#runtime.id} was stopped`));
+    const requests = [...(this.#phase.save?.requests ?? []), ...this.#requests.splice(0)];
+    this.#on({ type: 'stop' });
+    const error = new HoldfastError('stopped', `node ${this.#runtime.id} was stopped`);
+    for (const { reject } of requests) reject(error);
   }
 
   /** Serves the pending `saveNow` requests. Call it again when the state can be read. */
   serveRequests(): void {
-    if (this.#requests.length === 0 || this.#saving) return;
-    const position = this.#applied();
-    if (position === undefined || !this.#isAllowedAt(position)) return;
-    if (position.index > this.#raft.snapshotIndex) {
-      this.#save(position);
-      return;
-    }
-    this.#takeRequests();
-    this.#resolveServed(this.#raft.snapshotIndex);
-  }
-
-  #takeRequests(): void {
-    this.#served = this.#requests;
-    this.#requests = [];
+    if (this.#requests.length === 0) return;
+    const position = this.#hooks.applied();
+    if (position === undefined || this.#blocker('requested', position) !== undefined) return;
+    const { snapshotIndex } = this.#raft;
+    if (position.index > snapshotIndex) this.#save(position);
+    else for (const { resolve } of this.#requests.splice(0)) resolve(snapshotIndex);
   }
 
   #save({ index, term, time }: Pick<SnapshotMeta, 'index' | 'term' | 'time'>): void {
@@ -353,21 +351,20 @@ export class SnapshotSaver {
     const bytes = this.#stateBytes();
     this.#schedule.taken(bytes);
     this.#costs.saving(bytes);
-    this.#takeRequests();
+    const requests = this.#requests.splice(0);
     try {
       const version = machineVersionOf(meta.membership);
       stream = takeSnapshot(this.#stateMachine, { version }, this.#runtime.environment, {
-        isStopped: () => this.#stopped,
+        isStopped: () => this.#phase.type === 'stopped',
         mayKeep: mayKeepChunks(this.#store),
         divided: (chunkBytes) => this.#divided(chunkBytes),
       });
     } catch (error) {
-      this.#failed(meta, error);
+      this.#failed(meta, requests, error);
       return;
     }
-    this.#throttle = stream.pace;
-    if (this.#isUnthrottled) stream.pace.unthrottle();
-    this.#startedAt = this.#runtime.environment.now();
+    const save = { throttle: stream.pace, startedAtMs: this.#runtime.environment.now(), requests };
+    this.#on({ type: 'begin', save });
     const saved = this.#store.saveSnapshot(meta, stream.chunks);
     // End the iterator explicitly: the state machine keeps the snapshot's state until then, and a
     // store may stop reading early.
@@ -380,19 +377,19 @@ export class SnapshotSaver {
         const mayHaveFailure = drops > this.#dropped.saved && hasFailedMigrations;
         this.#dropped.saved = drops;
         this.#permissions.saved(revision);
-        this.#saved(meta, stream.pace.effort);
+        this.#saved(meta, save);
         // A follower that lacks a failed migration must get the snapshot in its place.
         if (mayHaveFailure) this.#raft.compact(index);
       },
-      (error) => this.#failed(meta, error),
+      (error) => this.#failed(meta, requests, error),
     );
   }
 
-  #saved(meta: SnapshotMeta, effort: SaveEffort): void {
-    this.#throttle = undefined;
-    this.#costs.saved(effort);
+  #saved(meta: SnapshotMeta, { throttle, startedAtMs, requests }: Save): void {
+    this.#on({ type: 'end' });
+    this.#costs.saved(throttle.effort);
     const atMs = this.#runtime.environment.now();
-    this.#last = { atMs, tookMs: atMs - this.#startedAt };
+    this.#last = { atMs, tookMs: atMs - startedAtMs };
     this.#runtime.instruments.snapshots.add(1);
     this.#failure = undefined;
     // Do not record this snapshot if a newer one was received while it was being written.
@@ -401,12 +398,12 @@ export class SnapshotSaver {
       const through = (meta.index - this.#runtime.settings.trailingEntries) as LogIndex;
       if (through >= this.#raft.firstIndex) this.#raft.compact(through);
     }
-    this.#resolveServed(meta.index);
+    for (const { resolve } of requests) resolve(meta.index);
     this.serveRequests();
   }
 
-  #failed({ index }: SnapshotMeta, error: unknown): void {
-    this.#throttle = undefined;
+  #failed({ index }: SnapshotMeta, requests: readonly Request[], error: unknown): void {
+    this.#on({ type: 'end' });
     this.#schedule.missed();
     this.#runtime.instruments.snapshotFailures.add(1);
     const reason = messageOf(error);
@@ -416,7 +413,8 @@ export class SnapshotSaver {
       `snapshot at ${index} was not saved: ${reason}. ` +
       'The log is kept and grows until a snapshot is saved; the node tries again';
     this.#runtime.environment.log('error', text);
-    this.#rejectServed(new HoldfastError('internal', text, { cause: error }));
+    const failure = new HoldfastError('internal', text, { cause: error });
+    for (const { reject } of requests) reject(failure);
     this.serveRequests();
   }
 
@@ -427,17 +425,5 @@ export class SnapshotSaver {
       `the state machine yielded ${bytes} bytes of its snapshot at once. That blocks the node: ` +
       `yield chunks of at most ${MAX_CHUNK_BYTES} bytes`;
     this.#runtime.environment.log('warn', text);
-  }
-
-  #resolveServed(index: LogIndex): void {
-    const served = this.#served;
-    this.#served = [];
-    for (const { resolve } of served) resolve(index);
-  }
-
-  #rejectServed(error: HoldfastError): void {
-    const served = this.#served;
-    this.#served = [];
-    for (const { reject } of served) reject(error);
   }
 }
