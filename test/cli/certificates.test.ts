@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { buildOf, cliOf } from '../upgrade/builds.ts';
 import { RELEASES } from '../upgrade/releases.ts';
+import { lacks } from '../support/tools.ts';
 import { SecuredCluster } from './secured-cluster.ts';
 
 const INITIAL_MEMBERS = ['a', 'b', 'c'];
@@ -64,7 +65,8 @@ for (const rule of RULES) {
   });
 
   test(`[NODE-115] a node comes back from another host with its certificate, ${by}`, async (t) => {
-    if (process.platform === 'darwin') return t.skip('macOS has no 127.0.0.2');
+    const reason = lacks('a second loopback address');
+    if (reason !== false) return t.skip(reason);
     await using cluster = await bootstrapped(rule);
     await cluster.kill('b');
     await cluster.move('b', '127.0.0.2');

@@ -6,7 +6,10 @@ import { join } from 'node:path';
 import { connect, type HoldfastClient } from '../../src/client/index.ts';
 import { until } from '../support/until.ts';
 import { freePorts } from '../support/ports.ts';
+import { skipFileWithout } from '../support/tools.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
+
+skipFileWithout('openssl');
 
 const KEY = ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 const LEAF = ['-addext', 'basicConstraints=critical,CA:FALSE'];

@@ -5,7 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { lacks } from '../support/tools.ts';
 import { MAIN } from './support/run-jepsen-lite.ts';
+
+const COMPILES = { skip: lacks('a C compiler for Linux') };
 
 const INDEX = new URL('../../src/index.js', import.meta.url).href;
 const REFERENCE = new URL('../log-store/mutants/reference-store.js', import.meta.url);
@@ -36,27 +39,31 @@ function edited(text: string | RegExp, replacement: string): string {
 
 const IMAGES = 'crash-images --images 16 --recorder library --store store.mjs';
 
-test("[REAL-420] a user's store recovers from its crash images", () => {
+test("[REAL-420] a user's store recovers from its crash images", COMPILES, () => {
   const { status, text } = run(SOURCE, IMAGES);
   assert.match(text, /store\.mjs: 16 of 16 images recovered/);
   assert.equal(status, 0);
 });
 
-test("[REAL-420] crash images find a user's store that does not sync", () => {
+test("[REAL-420] crash images find a user's store that does not sync", COMPILES, () => {
   const { status, text } = run(edited('await sync(this.#journal);', ''), IMAGES);
   assert.match(text, /operations acknowledged/);
   assert.equal(status, 1);
 });
 
-test('[REAL-420] a store whose writes cannot be recorded is neither passed nor blamed', () => {
-  const linked = edited(
-    'this.#values.clear();',
-    "$& fs.symlinkSync('x', join(this.#directory, 'l'));",
-  );
-  const { status, text } = run(linked, IMAGES);
-  assert.match(text, /cannot test this store: 'l' is changed by .*holdfast\/conformance/);
-  assert.equal(status, 3);
-});
+test(
+  '[REAL-420] a store whose writes cannot be recorded is neither passed nor blamed',
+  COMPILES,
+  () => {
+    const linked = edited(
+      'this.#values.clear();',
+      "$& fs.symlinkSync('x', join(this.#directory, 'l'));",
+    );
+    const { status, text } = run(linked, IMAGES);
+    assert.match(text, /cannot test this store: 'l' is changed by .*holdfast\/conformance/);
+    assert.equal(status, 3);
+  },
+);
 
 test('[REAL-420] a module that cannot be tested is rejected with the remedy', () => {
   const memory = `import { MemoryLogStore } from '${INDEX}';

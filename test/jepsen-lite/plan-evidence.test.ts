@@ -1,14 +1,14 @@
 /** What `jepsen-lite run` saves of a violation, and how it reports faults that had no effect. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { ProgramLog } from '../../jepsen-lite/plan/program-log.ts';
+import { lacks } from '../support/tools.ts';
 import { directory, FETCH, planFile, START } from './support/plan-files.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
-const HAS_SHIM = process.platform === 'linux' && spawnSync('cc', ['--version']).status === 0;
+const COMPILES = { skip: lacks('a C compiler for Linux') };
 const FAST = ['--time', '1600ms', '--every', '400ms', '--ready', '60s'];
 
 /** A plan for a server that counts, and runs `fifth` at its fifth request. */
@@ -63,7 +63,7 @@ describe('the evidence of a run', { concurrency: 2 }, () => {
     assert.deepEqual(readdirSync(kept), ['n1', 'n1.log']);
   });
 
-  test('[PLAN-13] disk faults that hit nothing do not count', { skip: !HAS_SHIM }, async () => {
+  test('[PLAN-13] disk faults that hit nothing do not count', COMPILES, async () => {
     const save = join(directory, 'nothing');
     mkdirSync(save);
     const flags = [...FAST, '--faults', 'disk', '--save', save];

@@ -12,7 +12,10 @@ import { findRecorder } from '../../jepsen-lite/real/crash-images/recorder.ts';
 import { record } from '../../jepsen-lite/real/crash-images/record.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { RandomSource, randomFor } from '../../jepsen-lite/simulation/random.ts';
+import { lacks } from '../support/tools.ts';
 import { MAIN, runJepsenLite } from './support/run-jepsen-lite.ts';
+
+const COMPILES = { skip: lacks('a C compiler for Linux') };
 
 /** The first is the one whose journal is written by this project alone. */
 const STORES = ['file', 'sqlite', 'level'] as const;
@@ -21,29 +24,37 @@ const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_Q
 const stores = isFull ? STORES : STORES.slice(0, 1);
 
 for (const store of stores) {
-  test(`[REAL-4] ${store}: what was acknowledged is in every image of its disk`, async () => {
-    const { images, failures } = await crashImages({ store, images: 16 });
-    assert.equal(images, 16);
-    assert.deepEqual(failures, []);
-  });
+  test(
+    `[REAL-4] ${store}: what was acknowledged is in every image of its disk`,
+    COMPILES,
+    async () => {
+      const { images, failures } = await crashImages({ store, images: 16 });
+      assert.equal(images, 16);
+      assert.deepEqual(failures, []);
+    },
+  );
 
-  test(`[REAL-4] ${store}: acknowledging before syncing is found`, async () => {
+  test(`[REAL-4] ${store}: acknowledging before syncing is found`, COMPILES, async () => {
     const options = { store, images: 60, safety: 'unsafe', untilFailure: true } as const;
     const { failures } = await crashImages(options);
     assert.equal(failures.length, 1);
   });
 
-  test(`[REAL-5] ${store}: when a write is acknowledged, its whole journal is synced`, async () => {
-    const home = await mkdtemp(join(tmpdir(), 'holdfast-crash-'));
-    try {
-      const recorder = findRecorder(home);
-      const work = { kind: store, safety: 'safe', seed: 3, operations: 150, home } as const;
-      const { steps } = await record({ ...work, recorder });
-      assert.deepEqual(unsyncedWhenAcknowledged(steps), []);
-    } finally {
-      await rm(home, { recursive: true, force: true });
-    }
-  });
+  test(
+    `[REAL-5] ${store}: when a write is acknowledged, its whole journal is synced`,
+    COMPILES,
+    async () => {
+      const home = await mkdtemp(join(tmpdir(), 'holdfast-crash-'));
+      try {
+        const recorder = findRecorder(home);
+        const work = { kind: store, safety: 'safe', seed: 3, operations: 150, home } as const;
+        const { steps } = await record({ ...work, recorder });
+        assert.deepEqual(unsyncedWhenAcknowledged(steps), []);
+      } finally {
+        await rm(home, { recursive: true, force: true });
+      }
+    },
+  );
 }
 
 /** Journals with unsynced changes at the moments when operations were acknowledged. */
@@ -137,15 +148,19 @@ test('[REAL-5] a name lasts once its directory was synced, and not with its file
   assert.deepEqual([...seen].toSorted(), ['ab', 'bc', 'c', 'cd']);
 });
 
-test('[REAL-4] the command names its recorder, or what to install if none works', async () => {
-  const some = await runJepsenLite('crash-images', '--images', '4');
-  assert.equal(some.code, 0, some.stderr);
-  assert.match(some.stdout, /^sqlite: 4 of 4 images recovered/);
-  assert.match(some.stdout, /recorded by (strace|a preloaded library)\n$/);
-  const { status, stderr } = spawnSync(process.execPath, [MAIN, 'crash-images'], {
-    env: { ...process.env, PATH: '' },
-    encoding: 'utf8',
-  });
-  assert.equal(status, 3);
-  assert.match(stderr, /strace is not installed; no C compiler works here .*: install one\n$/);
-});
+test(
+  '[REAL-4] the command names its recorder, or what to install if none works',
+  COMPILES,
+  async () => {
+    const some = await runJepsenLite('crash-images', '--images', '4');
+    assert.equal(some.code, 0, some.stderr);
+    assert.match(some.stdout, /^sqlite: 4 of 4 images recovered/);
+    assert.match(some.stdout, /recorded by (strace|a preloaded library)\n$/);
+    const { status, stderr } = spawnSync(process.execPath, [MAIN, 'crash-images'], {
+      env: { ...process.env, PATH: '' },
+      encoding: 'utf8',
+    });
+    assert.equal(status, 3);
+    assert.match(stderr, /strace is not installed; no C compiler works here .*: install one\n$/);
+  },
+);

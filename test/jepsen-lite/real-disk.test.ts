@@ -9,7 +9,10 @@ import { parseTrace } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setShimFault, shimFaultHits } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { DiskFaults } from '../../jepsen-lite/real/disk-faults.ts';
 import { until } from '../support/until.ts';
+import { lacks } from '../support/tools.ts';
 import { diskFixture } from './support/disk-fixture.ts';
+
+const COMPILES = { skip: lacks('a C compiler for Linux') };
 
 /** Writes and syncs once for every input line, and prints the result. */
 const WRITER = `
@@ -44,44 +47,46 @@ function tellerOf(child: ChildProcess): () => Promise<Reported> {
   };
 }
 
-test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', async (t) => {
-  const { directory, troubleFile, shim } = diskFixture(t);
-  if (shim === undefined) return;
-  const child = spawn(process.execPath, ['-e', WRITER, directory], {
-    env: { ...process.env, ...shim.environment({ directory, troubleFile }) },
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
-  t.after(() => child.kill('SIGKILL'));
-  const ask = tellerOf(child);
-  const during = async (how: Parameters<typeof setShimFault>[1]): Promise<Reported> => {
-    setShimFault(troubleFile, how);
-    return await ask();
-  };
-  assert.deepEqual(outcome(await during(undefined)), ['ok', 'ok', 5]);
-  assert.equal(shimFaultHits(troubleFile), 0);
-  const slow = await during({ type: 'slow', latencyMs: 80 });
-  assert.deepEqual(outcome(slow), ['ok', 'ok', 10]);
-  assert.ok(slow.ms >= 80, `${slow.ms} ms`);
-  const unwritten = await during({ type: 'error', written: false });
-  assert.deepEqual(outcome(unwritten), ['EIO', 'ok', 10]);
-  assert.deepEqual(outcome(await during({ type: 'error', written: true })), ['ok', 'EIO', 15]);
-  assert.deepEqual(outcome(await during({ type: 'full' })), ['ENOSPC', 'ok', 15]);
-  const before = shimFaultHits(troubleFile);
-  assert.equal(before, 4, 'a hit for each call that met trouble');
-  for (const type of ['stuck', 'stuckSync'] as const) {
-    const hits = shimFaultHits(troubleFile);
-    let isBack = false;
-    const stuck = during({ type }).finally(() => (isBack = true));
-    await until('the fault hits', () => shimFaultHits(troubleFile) !== hits, { everyMs: 0 });
-    assert.equal(isBack, false, 'it is held back');
-    setShimFault(troubleFile, undefined);
-    assert.equal((await stuck).write, 'ok');
-  }
-});
+test(
+  '[REAL-7] a disk is slow, fails, is full or stuck until the fault ends',
+  COMPILES,
+  async (t) => {
+    const { directory, troubleFile, shim } = diskFixture(t);
+    const child = spawn(process.execPath, ['-e', WRITER, directory], {
+      env: { ...process.env, ...shim.environment({ directory, troubleFile }) },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    t.after(() => child.kill('SIGKILL'));
+    const ask = tellerOf(child);
+    const during = async (how: Parameters<typeof setShimFault>[1]): Promise<Reported> => {
+      setShimFault(troubleFile, how);
+      return await ask();
+    };
+    assert.deepEqual(outcome(await during(undefined)), ['ok', 'ok', 5]);
+    assert.equal(shimFaultHits(troubleFile), 0);
+    const slow = await during({ type: 'slow', latencyMs: 80 });
+    assert.deepEqual(outcome(slow), ['ok', 'ok', 10]);
+    assert.ok(slow.ms >= 80, `${slow.ms} ms`);
+    const unwritten = await during({ type: 'error', written: false });
+    assert.deepEqual(outcome(unwritten), ['EIO', 'ok', 10]);
+    assert.deepEqual(outcome(await during({ type: 'error', written: true })), ['ok', 'EIO', 15]);
+    assert.deepEqual(outcome(await during({ type: 'full' })), ['ENOSPC', 'ok', 15]);
+    const before = shimFaultHits(troubleFile);
+    assert.equal(before, 4, 'a hit for each call that met trouble');
+    for (const type of ['stuck', 'stuckSync'] as const) {
+      const hits = shimFaultHits(troubleFile);
+      let isBack = false;
+      const stuck = during({ type }).finally(() => (isBack = true));
+      await until('the fault hits', () => shimFaultHits(troubleFile) !== hits, { everyMs: 0 });
+      assert.equal(isBack, false, 'it is held back');
+      setShimFault(troubleFile, undefined);
+      assert.equal((await stuck).write, 'ok');
+    }
+  },
+);
 
-test('[REAL-7] a crash falls into a write, or into the sync after it', async (t) => {
+test('[REAL-7] a crash falls into a write, or into the sync after it', COMPILES, async (t) => {
   const { home, directory, shim } = diskFixture(t);
-  if (shim === undefined) return;
   const troubles = new DiskFaults(home, shim);
   const child = spawn(process.execPath, ['-e', WRITER, directory], {
     env: { ...process.env, ...troubles.environmentOf('a') },
@@ -132,9 +137,8 @@ const STORES = [
 ] as const;
 
 for (const [kind, name] of STORES) {
-  test(`[REAL-7] ${kind}: the driver itself meets the trouble`, (t) => {
+  test(`[REAL-7] ${kind}: the driver itself meets the trouble`, COMPILES, (t) => {
     const { directory, troubleFile, shim } = diskFixture(t);
-    if (shim === undefined) return;
     const module = new URL(`../../adapters/${kind}/index.js`, import.meta.url).href;
     const given = [module, name, join(directory, 'store'), troubleFile];
     const { stdout, stderr } = spawnSync(
@@ -166,9 +170,8 @@ const CALLS = `
   fs.writeSync(fs.openSync(directory + '/b', O_RDWR | O_DSYNC), 'Z', 0);
   fs.writeFileSync(elsewhere, 'not ours');`;
 
-test('[REAL-5] the library records the same calls as strace', (t) => {
+test('[REAL-5] the library records the same calls as strace', COMPILES, (t) => {
   const { home, directory, shim } = diskFixture(t);
-  if (shim === undefined) return;
   const [journalFile, progressFile] = [join(home, 'journal'), join(home, 'progress')];
   spawnSync(process.execPath, ['-e', CALLS, directory, progressFile, join(home, 'other')], {
     env: { ...process.env, ...shim.environment({ directory, journalFile, progressFile }) },

@@ -12,7 +12,10 @@ import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setShimFault, type DiskShim } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { entries } from '../../src/log-store/conformance/rig.ts';
+import { skipFileWithout } from '../support/tools.ts';
 import { diskFixture, type DiskFixture } from './support/disk-fixture.ts';
+
+skipFileWithout('a C compiler for Linux');
 
 const ADAPTER = new URL('../../adapters/sqlite/index.js', import.meta.url).href;
 const MODULE = ['--input-type=module', '-e'];
@@ -42,7 +45,6 @@ process.kill(process.pid, 'SIGKILL');`;
 test('[LOG-28] sqlite: opening syncs the data that a killed process had not synced', async (t) => {
   const fixture = diskFixture(t);
   const { home, directory, shim } = fixture;
-  if (shim === undefined) return;
   const store = new SqliteLogStore({ path: join(home, 'before', 'log.db') });
   await store.open({ newStoreId: 'x' });
   await store.write({ entries: entries(1, 30) });
@@ -95,7 +97,6 @@ await store.close();`;
 test('[LOG-28] sqlite: closing writes everything again after a failed sync', (t) => {
   const fixture = diskFixture(t);
   const { directory, troubleFile, shim } = fixture;
-  if (shim === undefined) return;
   setShimFault(`${troubleFile}.later`, { type: 'error', written: true });
   const steps = stepsOf(FAIL, fixture, shim);
   const journal = join(directory, 'log.db-wal');
@@ -129,7 +130,6 @@ process.exit();`;
 
 test('[LOG-29] sqlite: a stuck disk delays only the write', async (t) => {
   const { directory, troubleFile, shim } = diskFixture(t);
-  if (shim === undefined) return;
   const child = spawn(process.execPath, [...MODULE, WRITE, directory, ADAPTER], {
     env: { ...process.env, ...shim.environment({ directory, troubleFile }) },
     stdio: ['pipe', 'pipe', 'inherit'],

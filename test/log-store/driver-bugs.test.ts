@@ -8,6 +8,8 @@ import { pathToFileURL } from 'node:url';
 import { messageOf } from '../../src/base/index.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { testLogStore } from '../../src/log-store/conformance/index.ts';
+import { RECORDED_CASES } from '../support/conformance.ts';
+import { lacks } from '../support/tools.ts';
 
 const IS_LONG = process.env['HOLDFAST_LONG'] !== undefined;
 const DRIVER = new URL('./planted-driver.js', import.meta.url);
@@ -266,13 +268,16 @@ async function failures(edits: Bug['edits'], matching: readonly RegExp[]): Promi
 
 const bugs = Object.entries(BUGS).filter(([, { isSlow }]) => IS_LONG || isSlow !== true);
 
+const skipOf = (foundBy: RegExp): string | false =>
+  RECORDED_CASES.test(foundBy.source) && lacks('a C compiler for Linux');
+
 test('[LOG-38] the driver without a bug passes the cases that find the bugs', async () => {
-  const cases = bugs.map(([, { foundBy }]) => foundBy);
+  const cases = bugs.map(([, { foundBy }]) => foundBy).filter((one) => skipOf(one) === false);
   assert.deepEqual(await failures([], cases), []);
 });
 
 for (const [name, { edits, foundBy, says }] of bugs) {
-  test(`[LOG-38] the error names the method: ${name}`, async () => {
+  test(`[LOG-38] the error names the method: ${name}`, { skip: skipOf(foundBy) }, async () => {
     const [error = 'the bug was not found'] = await failures(edits, [foundBy]);
     assert.match(error, says);
     assert.doesNotMatch(error, /damaged|rejoin/);

@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testLogStore } from '../../src/log-store/conformance/index.ts';
 import type { CreateStore } from '../../src/log-store/conformance/index.ts';
+import { lacks } from '../support/tools.ts';
 import * as broken from './broken-stores.ts';
+
+const COMPILES = { skip: lacks('a C compiler for Linux') };
 
 interface Case {
   readonly name: string;
@@ -35,16 +38,16 @@ async function failures(create: CreateStore, matching: RegExp, says = /./): Prom
 const POWER_CUT = '[LOG-2] what was acknowledged had been synced: a power cut loses none of it';
 const KILL = '[LOG-1] a kill at any system call leaves all of a write or nothing';
 
-test('[LOG-22] SQLite that does not sync fails the suite', async () => {
+test('[LOG-22] SQLite that does not sync fails the suite', COMPILES, async () => {
   const says = /power cut after open\(\) had resolved .*were not synced in .*'log\.db.*lost its id/;
   assert.deepEqual(await failures(broken.createUnsyncedSqlite, /power cut/, says), [POWER_CUT]);
 });
 
-test('[LOG-22] LevelDB that does not sync fails the suite', async () => {
+test('[LOG-22] LevelDB that does not sync fails the suite', COMPILES, async () => {
   assert.deepEqual(await failures(broken.createUnsyncedLevel, /power cut/), [POWER_CUT]);
 });
 
-test('[LOG-22] a write in two transactions fails the suite', async () => {
+test('[LOG-22] a write in two transactions fails the suite', COMPILES, async () => {
   assert.deepEqual(await failures(broken.createTwoStep, /any system call|L10/), [
     '[L10] metadata is one record, atomic with entries',
     KILL,

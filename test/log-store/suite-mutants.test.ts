@@ -7,7 +7,10 @@ import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { messageOf } from '../../src/base/index.ts';
 import { testLogStore } from '../../src/log-store/conformance/index.ts';
+import { skipFileWithout } from '../support/tools.ts';
 import { mutants, referenceSource } from './mutants/mutate.ts';
+
+skipFileWithout('a C compiler for Linux');
 
 /** The cases that are tried, in this order, by their names in the table. */
 const CASES = {

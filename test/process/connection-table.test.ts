@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { until } from '../support/until.ts';
+import { skipFileWithout } from '../support/tools.ts';
 import { casesFor, type Case } from './connection-cases.ts';
 import { SmallCluster, type Setup } from './small-cluster.ts';
+
+skipFileWithout('a second loopback address');
 
 const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
 /** The deadlines of the other phases are 2 s, too. */

@@ -6,7 +6,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { skipFileWithout } from '../support/tools.ts';
 import { Departures } from './departures.ts';
+
+skipFileWithout('a second loopback address');
 
 const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
 const OWN_NETWORK = '--own-network';

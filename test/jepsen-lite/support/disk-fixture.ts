@@ -9,8 +9,7 @@ export interface DiskFixture {
   readonly home: string;
   readonly directory: string;
   readonly troubleFile: string;
-  /** Undefined if the library cannot be built; the test can then only check the reason. */
-  readonly shim: DiskShim | undefined;
+  readonly shim: DiskShim;
 }
 
 /** A directory for the test, and the library that intercepts access to it. */
@@ -20,7 +19,7 @@ export function diskFixture(t: TestContext): DiskFixture {
   const directory = join(home, 'a');
   mkdirSync(directory);
   const shim = DiskShim.build(home);
-  if (typeof shim === 'string') assert.match(shim, /C compiler|needs Linux/);
+  if (typeof shim === 'string') assert.fail(shim);
   const troubleFile = join(home, 'a.trouble');
-  return { home, directory, troubleFile, shim: typeof shim === 'string' ? undefined : shim };
+  return { home, directory, troubleFile, shim };
 }
