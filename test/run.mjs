@@ -6,6 +6,7 @@
  * - `--long`: the files in `LONG` and those that read HOLDFAST_LONG, except those in `EXTREMES`.
  *   `--simulated` runs only those of them in `SIMULATED`, and `--real` only the others.
  * - `--extremes`: the files in `EXTREMES`.
+ * - `--changed`: of the files above, those that the changes since the branch `main` may affect.
  *
  * `--long` and `--extremes` set HOLDFAST_LONG, which gives tests their full length. Property tests
  * draw the same values in each run; `PROPERTY_SEED=17` draws others.
@@ -15,22 +16,36 @@
  * `--extremes` it does not set HOLDFAST_LONG. With words, a file in `LONG` runs only if a word ends
  * with its name.
  *
+ * Files are ordered and grouped by their times in `test/times.json`. `--store-times` updates those
+ * of the files that it runs.
+ *
  * A process that exceeds its time limit is killed. `TEST_TIMEOUT_S=60` sets another limit,
  * and 0 removes it.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
+import { changedFiles, isAffected } from './runner/changes.mjs';
 import { writeEntry } from './runner/entries.mjs';
+import { groupsOf } from './runner/groups.mjs';
 import { TimeLimit } from './runner/time-limit.mjs';
+import { storedTimes, storeTimes } from './runner/times.mjs';
 
-const FLAGS = ['--long', '--extremes', '--quick', '--simulated', '--real'];
+const FLAGS = [
+  '--long',
+  '--extremes',
+  '--quick',
+  '--simulated',
+  '--real',
+  '--store-times',
+  '--changed',
+];
 const wanted = process.argv.slice(2).filter((one) => !FLAGS.includes(one));
 const given = FLAGS.map((flag) => process.argv.includes(flag));
-const [isLong, isExtreme, isQuick, isOnlySimulated, isOnlyReal] = given;
+const [isLong, isExtreme, isQuick, isOnlySimulated, isOnlyReal, storesTimes, isOnlyChanged] = given;
 if (isLong || (isExtreme && !isQuick)) process.env.HOLDFAST_LONG = '1';
 if (isQuick) process.env.TEST_QUICK = '1';
 // No test leaves the machine, and reading these certificates makes `node -e 0` four times slower.
@@ -198,23 +213,26 @@ const SIMULATED = new RegExp(
     '(checkers|expl|long-histories|mutants|replay-file|seed-runs|simulation|user-))',
 );
 const SIMULATED_NICENESS = 5;
-const SIMULATED_PROCESSES = 2;
+const SIMULATED_PROCESSES = availableParallelism();
 /**
- * Two for each of two cores, since tests wait for disks, timers and elections half of the time.
- * A long run and chosen files have fewer, since their files start clusters.
+ * One for each core. Two cores get four, since tests wait for disks, timers and elections half of
+ * the time, or three for a long run and for chosen files, which start more clusters.
  */
-const PROCESSES = isExtreme ? 1 : isLong || wanted.length > 0 ? 3 : 4;
-/** What takes longest begins first, or one process would work alone at the end. */
-const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli', 'embed'];
+const MIN_PROCESSES = isLong || wanted.length > 0 ? 3 : 4;
+const PROCESSES = isExtreme ? 1 : Math.max(MIN_PROCESSES, availableParallelism());
+/**
+ * About how many groups of files run in turn. Larger groups save starts of processes. The times of
+ * a long run are less certain, so it needs smaller ones, or the last would run alone for minutes.
+ */
+const ROUNDS = isLong ? 7 : 2;
+/** A file without a stored time counts as slow, so that it does not begin last. */
+const UNKNOWN_S = 30;
+const UNKNOWN_ISOLATED_S = 150;
 /** Each file of these areas gets its own process: it takes long, or counts open handles. */
-const ISOLATED_AREAS = ['process', 'examples'];
-/** Areas with many files. The files of all other areas share processes with each other. */
-const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
-/**
- * Each process first spends about 3 s on loading and optimizing the code, so many quick files share
- * one. Slow files need smaller groups, or the last process would run alone for minutes.
- */
-const FILES_PER_PROCESS = isLong ? 5 : wanted.length === 0 ? 30 : isQuick ? 10 : 4;
+const ISOLATED_AREAS = /^test\/(process|examples)\//;
+/** Most tests of these areas run on virtual time: see `runner/async-hook.mjs`. */
+const UNTRACKED_AREAS =
+  /^test\/(budgets|client|jepsen-lite|machine|node|raft|registry|replay|replica|server)\//;
 /** A file that measures the heap gets its own process, too. */
 const MEASURES_HEAP = /--expose-gc/;
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
@@ -231,27 +249,13 @@ function* testFiles(directory) {
   }
 }
 
-const areaOf = (path) => path.split('/')[1];
+/** The stored time of a file is that of its usual form: the long one only if it is in `LONG`. */
+const hasUsualForm = (path) => process.env.HOLDFAST_LONG !== '1' || LONG.includes(path);
 
-function isIsolated(path) {
-  return ISOLATED_AREAS.includes(areaOf(path)) || MEASURES_HEAP.test(readFileSync(path, 'utf8'));
-}
-
-function rank([path]) {
-  const position = FIRST.indexOf(areaOf(path));
-  return position === -1 ? FIRST.length : position;
-}
-
-/** Groups of files, each for a process: starting one takes longer than most files' tests. */
-function planned(paths) {
-  const groups = paths.filter(isIsolated).map((path) => [path]);
-  const sharing = paths.filter((path) => !isIsolated(path));
-  for (const area of [...LARGE, undefined]) {
-    const files = sharing.filter((path) => LARGE.find((one) => one === areaOf(path)) === area);
-    const count = Math.ceil(files.length / FILES_PER_PROCESS);
-    for (let i = 0; i < count; i++) groups.push(files.filter((_, at) => at % count === i));
-  }
-  return groups.toSorted((one, other) => rank(one) - rank(other));
+function described(path, times) {
+  const isIsolated = ISOLATED_AREAS.test(path) || MEASURES_HEAP.test(readFileSync(path, 'utf8'));
+  const stored = hasUsualForm(path) ? times[path] : undefined;
+  return { path, isIsolated, seconds: stored ?? (isIsolated ? UNKNOWN_ISOLATED_S : UNKNOWN_S) };
 }
 
 function isWanted(path) {
@@ -273,23 +277,35 @@ function limitMsFor(paths) {
   return process.exit(2);
 }
 
-const paths = [...testFiles('test')].filter(isWanted);
-if (paths.length === 0) {
+const matching = [...testFiles('test')].filter(isWanted);
+if (matching.length === 0) {
   console.error(`no test file matches: ${wanted.join(' ')}`);
   process.exit(2);
 }
+const changed = isOnlyChanged ? changedFiles() : undefined;
+const paths = matching.filter((path) => changed === undefined || isAffected(path, changed));
+if (isOnlyChanged) console.log(`the changes may affect ${paths.length} test files`);
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
+/** A run of chosen files gives the best reports, at some cost in time. CI does not. */
+const isDebugged = wanted.length > 0 && !isQuick;
+const isTracked = (path) => isDebugged || !UNTRACKED_AREAS.test(path);
+const times = storedTimes();
 let groupCount = 0;
-const groupsOf = (files, niceness) =>
-  planned(files).map((group) => writeEntry(directory, group, groupCount++, niceness));
-const isSimulated = (path) => isLong && SIMULATED.test(path);
+
+function poolOf(some, concurrency, niceness) {
+  const files = some.map((path) => described(path, times));
+  const groups = groupsOf(files, concurrency * ROUNDS).map((group) =>
+    writeEntry(directory, group, groupCount++, { niceness, isTracked }),
+  );
+  return { concurrency, groups };
+}
+
+const simulated = paths.filter((path) => isLong && SIMULATED.test(path));
+const others = paths.filter((path) => !simulated.includes(path));
 const pools = [
-  { concurrency: PROCESSES, groups: groupsOf(paths.filter((path) => !isSimulated(path))) },
-  {
-    concurrency: SIMULATED_PROCESSES,
-    groups: groupsOf(paths.filter(isSimulated), SIMULATED_NICENESS),
-  },
+  poolOf(others, PROCESSES),
+  poolOf(simulated, SIMULATED_PROCESSES, SIMULATED_NICENESS),
 ].filter(({ groups }) => groups.length > 0);
 const allGroups = pools.flatMap(({ groups }) => groups);
 const timeLimit = new TimeLimit(allGroups, limitMsFor(paths));
@@ -297,6 +313,7 @@ const timeLimit = new TimeLimit(allGroups, limitMsFor(paths));
 process.once('beforeExit', () => {
   for (const report of timeLimit.reports) console.log(`\n${report}`);
   if (timeLimit.reports.length > 0) process.exitCode = 1;
+  if (storesTimes) storeTimes(allGroups, hasUsualForm);
 });
 const abort = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) {
@@ -306,12 +323,13 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
     abort.abort();
   });
 }
-// The runner starts its processes with the options of this one. They share two cores, so a garbage
+// The runner starts its processes with the options of this one. They share the cores, so a garbage
 // collector with more threads only costs more.
 process.execArgv.push('--single-threaded-gc');
-// Source maps make the start of a process a third slower, so only a run of chosen files has them,
-// and not in CI.
-if (wanted.length > 0 && !isQuick) process.execArgv.push('--enable-source-maps');
+// Short tests end before inlining has paid for its compilation, which takes a tenth of their time.
+if (!isLong && !isExtreme && wanted.length === 0) process.execArgv.push('--no-turbo-inlining');
+// Source maps make the start of a process a third slower.
+if (isDebugged) process.execArgv.push('--enable-source-maps');
 const runs = pools.map(({ concurrency, groups }) => {
   const files = groups.map(({ entry }) => entry);
   const events = run({ files, concurrency, signal: abort.signal });

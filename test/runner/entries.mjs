@@ -16,7 +16,7 @@ function hasProperties(path) {
   return readFileSync(path, 'utf8').includes("from 'fast-check'");
 }
 
-/** The arguments of `load` and `loadSuite`: a source file, and the URL of its compiled module. */
+/** The arguments of `loadAlone` and `loadSuite`: a source file, and the URL of its compiled module. */
 function loadArguments(path) {
   const compiled = pathToFileURL(resolve('dist', path.replace(/\.ts$/, '.js')));
   return `${quoted(path)}, ${quoted(compiled.href)}`;
@@ -30,28 +30,29 @@ os.setPriority(Math.min(os.getPriority() + ${niceness}, os.constants.priority.PR
 function aloneCode(path, progress) {
   return [
     `progress.recordProgress(${quoted(progress)}, ${quoted(path)});`,
-    `await progress.load(${loadArguments(path)});`,
+    `await progress.loadAlone(${loadArguments(path)});`,
   ];
 }
 
 /** Each file is a suite, so its hooks are for its own tests. */
-function sharedCode(paths, progress) {
+function sharedCode(paths, progress, isTracked) {
   return [
     "import { describe } from 'node:test';",
     NO_EXIT,
     `progress.recordProgress(${quoted(progress)});`,
-    ...paths.map(
-      (path) => `describe(${quoted(path)}, () => progress.loadSuite(${loadArguments(path)}));`,
-    ),
+    ...paths.map((path) => {
+      const loads = `progress.loadSuite(${loadArguments(path)}, ${isTracked(path)})`;
+      return `describe(${quoted(path)}, () => ${loads});`;
+    }),
   ];
 }
 
 /**
  * Writes the entry module for a group of test files into `directory`. Returns its path, the files,
  * and the path of the file in which the process records its progress. With a `niceness` the
- * process lowers its priority by that much.
+ * process lowers its priority by that much. `isTracked` says which files keep the async hook.
  */
-export function writeEntry(directory, files, number, niceness = 0) {
+export function writeEntry(directory, files, number, { niceness = 0, isTracked }) {
   const [first] = files;
   // node:test reports a process that crashes by this name.
   const name = files.length === 1 ? first.replaceAll('/', '-') : first.split('/')[1];
@@ -61,7 +62,7 @@ export function writeEntry(directory, files, number, niceness = 0) {
     `import * as progress from '${import.meta.resolve('./progress.mjs')}';`,
     ...(niceness > 0 ? [nicenessCode(niceness)] : []),
     ...(files.some(hasProperties) ? [SEEDING] : []),
-    ...(files.length === 1 ? aloneCode(first, progress) : sharedCode(files, progress)),
+    ...(files.length === 1 ? aloneCode(first, progress) : sharedCode(files, progress, isTracked)),
     'progress.recordHandlesAtEnd();',
   ];
   writeFileSync(entry, code.join('\n'));

@@ -1,16 +1,20 @@
 /**
- * Runs in each test process, and records its progress in a file that `time-limit.mjs` reads. The
+ * Runs in each test process, and records its progress in a file that the runner reads. The
  * writes are synchronous: what node:test reports stays in the process if a test blocks the thread.
  */
 import { openSync, writeSync } from 'node:fs';
-import { after, before, beforeEach } from 'node:test';
+import { after, before, beforeEach, test } from 'node:test';
+import { hookEnabledBy } from './async-hook.mjs';
 
 const HANDLES_INTERVAL_MS = 250;
-/** Tests may mock the global one. */
+/** Tests may mock the global ones. */
 const { setInterval } = globalThis;
+const now = performance.now.bind(performance);
 
 let descriptor;
 let activities = 0;
+let asyncHook;
+const loads = [];
 
 function record(event) {
   writeSync(descriptor, `${JSON.stringify(event)}\n`);
@@ -32,23 +36,52 @@ export function recordProgress(path, onlyFile) {
   // Child processes inherit this, so the runner finds them even after their parent has exited.
   process.env.TEST_PROCESS_ID = path;
   const prefix = onlyFile === undefined ? '' : `${onlyFile} > `;
-  beforeEach((t) => {
-    // The signal aborts after the test's last hook, and also if the test skips itself.
-    t.signal.addEventListener('abort', begin(`running ${prefix}${t.fullName}`));
-  });
+  // The signal aborts after the test's last hook, and also if the test skips itself.
+  const watch = (t) => t.signal.addEventListener('abort', begin(`running ${prefix}${t.fullName}`));
+  asyncHook = hookEnabledBy(() => beforeEach(watch));
 }
 
-export async function load(file, url) {
+async function load(file, url) {
   const end = begin(`loading ${file}`);
-  await import(url).finally(end);
+  try {
+    await import(url);
+  } catch (error) {
+    // See `skipFileWithout` in `test/support/tools.ts`.
+    if (error?.code !== 'SKIP_FILE') throw error;
+    void test(file, { skip: error.message });
+  } finally {
+    end();
+  }
 }
 
-/** Loads a file into the current suite, and records when that suite runs. */
-export async function loadSuite(file, url) {
-  let end;
-  before(() => void (end = begin(`running ${file}`)));
+/** Loads the only file of the process. */
+export async function loadAlone(file, url) {
   await load(file, url);
-  after(() => end());
+  process.once('exit', () => record({ type: 'time', file, ms: now() }));
+}
+
+/**
+ * Loads a file into the current suite, and records when that suite runs.
+ * @param isTracked whether its tests run with the async hook of node:test
+ */
+export async function loadSuite(file, url, isTracked) {
+  let end;
+  let begunAt;
+  before(async () => {
+    // Files need the hook while they load: it assigns their tests to their suites.
+    await Promise.allSettled(loads);
+    if (isTracked) asyncHook?.enable();
+    else asyncHook?.disable();
+    end = begin(`running ${file}`);
+    begunAt = now();
+  });
+  const loading = load(file, url);
+  loads.push(loading);
+  await loading;
+  after(() => {
+    end();
+    record({ type: 'time', file, ms: now() - begunAt });
+  });
 }
 
 /** Once all tests and hooks have ended, records what keeps the process alive. Call it last. */

@@ -5,8 +5,8 @@
  * on the version of Node.js. It sends only SIGTERM, and names the entry module instead of the test.
  */
 import { subscribe } from 'node:diagnostics_channel';
-import { existsSync, readFileSync } from 'node:fs';
 import { descendantsOf } from './descendants.mjs';
+import { readEvents } from './events.mjs';
 
 /** How long the processes of an interrupted run may take to exit. */
 const GRACE_MS = 2_000;
@@ -100,15 +100,13 @@ function stateOf(child, { files, progress }) {
   return ['all tests have ended, but it did not exit', `open handles: ${kinds}`, filesLine];
 }
 
-/** Reads the events that `progress.mjs` has written. The last line may be incomplete. */
 function readProgress(path) {
-  const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [];
   const open = new Map();
   let handles;
-  for (const event of lines.map((line) => JSON.parse(line))) {
+  for (const event of readEvents(path)) {
     if (event.type === 'begin') open.set(event.id, event.text);
     else if (event.type === 'end') open.delete(event.id);
-    else handles = event.handles;
+    else if (event.type === 'handles') handles = event.handles;
   }
   const texts = [...open.values()];
   const isInnermost = (text) => !texts.some((other) => other.startsWith(`${text} > `));

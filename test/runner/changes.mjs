@@ -1,0 +1,50 @@
+/** Finds the test files that a change may affect, for `--changed`. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+/** These tests read the sources or the manual. */
+const READS_TREE = /^test\/(tidy|spec|docs|reference)\b/;
+/** Code that may load modules which its imports do not name. */
+const LOADS_MORE = /'node:(child_process|worker_threads)'|from 'holdfast|\bimport\([^']/;
+const SPECIFIER = /(?:from |import |import\(|new URL\()'(\.[^']+)\.[jt]s'/g;
+
+const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n').slice(0, -1);
+
+/** The files that differ from the commit at which the branch has left `main`, and new files. */
+export function changedFiles() {
+  const [main = 'HEAD'] = git('for-each-ref', '--format=%(refname)', 'refs/heads/main');
+  const [base] = git('merge-base', main, 'HEAD');
+  const added = git('ls-files', '--others', '--exclude-standard');
+  return [...git('diff', '--name-only', '--no-renames', base), ...added];
+}
+
+const modules = new Map();
+
+function moduleAt(path) {
+  if (!modules.has(path)) {
+    const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
+    const imports = [...text.matchAll(SPECIFIER)].map(([, to]) => join(dirname(path), `${to}.ts`));
+    modules.set(path, { imports, loadsMore: LOADS_MORE.test(text) });
+  }
+  return modules.get(path);
+}
+
+/** Returns the file and all that it imports, directly or not. */
+function reachedFrom(path) {
+  const reached = new Set([path]);
+  for (const one of reached) for (const next of moduleAt(one).imports) reached.add(next);
+  return reached;
+}
+
+/** Whether a test file may give another result after a change to these files. */
+export function isAffected(path, changed) {
+  const reached = reachedFrom(path);
+  const loadsMore = [...reached].some((one) => moduleAt(one).loadsMore);
+  return changed.some((file) => {
+    if (READS_TREE.test(path) || reached.has(file)) return true;
+    if (file.endsWith('.md') || file.endsWith('.test.ts')) return false;
+    // Any test may depend on a file of another kind, such as a fixture or `package.json`.
+    return file.endsWith('.ts') ? loadsMore : true;
+  });
+}
