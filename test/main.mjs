@@ -1,13 +1,14 @@
 /**
  * `npm test`: builds, lints, and runs `run.mjs` with the given arguments. The linter runs beside
- * the bundler and the tests, with a low priority, so it takes the time in which a core is idle.
+ * the bundler and the tests, with a lower priority, since tests have deadlines.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { constants, setPriority } from 'node:os';
+import { constants, getPriority, setPriority } from 'node:os';
 
 /** The compiler and the linter are written in Go. This trades memory for fewer collections. */
 const TOOL_ENVIRONMENT = { GOGC: '400', GOMEMLIMIT: '2GiB', ...process.env };
+const LINT_NICENESS = 5;
 
 const running = new Set();
 for (const signal of ['SIGINT', 'SIGTERM']) {
@@ -33,7 +34,7 @@ function script(name, stdio = 'inherit') {
 /** Resolves to the linter's output if it fails. */
 async function lint() {
   const child = script('lint', ['ignore', 'pipe', 'pipe']);
-  setPriority(child.pid, constants.priority.PRIORITY_LOW);
+  setPriority(child.pid, Math.min(getPriority() + LINT_NICENESS, constants.priority.PRIORITY_LOW));
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
   return (await succeeds(child)) ? undefined : output;

@@ -29,7 +29,7 @@ export function groupsOf(files, parts) {
   const areas = [...new Set(sharing.map(areaOf))].map((area) =>
     sharing.filter((file) => areaOf(file) === area),
   );
-  const isLarge = (area) => sum(area) >= groupSeconds / 2;
+  const isLarge = (area) => sum(area) >= groupSeconds / 5;
   const shared = [...areas.filter(isLarge), areas.filter((area) => !isLarge(area)).flat()];
   return [
     ...files.filter(({ isIsolated }) => isIsolated).map((file) => [file]),
