@@ -19,9 +19,12 @@ import {
   type RegistryNodeOptions,
 } from '../../src/index.ts';
 import { damageIn, ignoredIn, parseAddress, readTls, type TlsInput } from '../../src/wire/index.ts';
+import { skipFileWithout } from '../support/tools.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { certify, type Certified } from './support/certificates.ts';
 import { CARRIERS, isAmbiguous, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
+
+skipFileWithout('openssl');
 
 const isLong = process.env['HOLDFAST_LONG'] !== undefined;
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-tls-'));

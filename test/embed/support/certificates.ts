@@ -4,9 +4,6 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { skipFileWithout } from '../../support/tools.ts';
-
-skipFileWithout('openssl');
 
 export interface Certified {
   readonly key: string;

@@ -20,9 +20,12 @@ import { TcpTransport } from '../../../src/transport/index.ts';
 import { parseAddress } from '../../../src/wire/index.ts';
 import { SETTINGS } from '../../embed/support/cluster.ts';
 import { certify, type Certified } from '../../embed/support/certificates.ts';
+import { skipFileWithout } from '../../support/tools.ts';
 import { until } from '../../support/until.ts';
 import { freeAddresses } from '../../support/ports.ts';
 import { https, type Credential, type Target } from './ways-in.ts';
+
+skipFileWithout('openssl');
 
 export const ROOT: Certified = await certify('root');
 /** Clients may have certificates of this authority, too. */
