@@ -119,6 +119,9 @@ const FEATURES = {
   scheduleOverlap: 5,
   /** The log counts each call of an effect's handler before it begins. */
   countedCalls: 5,
+
+  /** A request of jobs is rejected if it has a field that the cluster's level lacks. */
+  strictJobRequests: 6,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -155,6 +155,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     '$1, so each client may have only one write in flight, and this one was rejected: retry ' +
       `after the earlier one, delete data, or ${MORE_MEMORY}`,
   ],
+  [/^the [\w ?]+ of this request of jobs needs a cluster level above \d+$/, `$&: ${SEE_LEVEL}`],
   [/^(a request of jobs has an invalid) date$/, '$1 option `at`'],
   [
     /^a request of jobs has an invalid delay$/,

@@ -1,6 +1,6 @@
 /** `testJobs`: the rules and the worker of jobs without a cluster, on a clock that a test moves. */
 import { EventEmitter, on } from 'node:events';
-import { checkKnownOptions, HoldfastError, optionNames } from '../base/index.ts';
+import { checkKnownOptions, HoldfastError, NEWEST_LEVEL, optionNames } from '../base/index.ts';
 import type { Duration, Jobs } from '../client/index.ts';
 import { decodeResult, encodeRequest, type JobsHost } from '../client/jobs/host.ts';
 import { ClientJobs } from '../client/jobs/jobs.ts';
@@ -151,7 +151,7 @@ class FakeHost implements JobsHost {
     },
     query: async (body) => {
       await nextIteration();
-      return { payload: this.#rules.query(body, () => undefined), revision: 0 };
+      return { payload: this.#rules.query(body, NEWEST_LEVEL, () => undefined), revision: 0 };
     },
     operation: () => {
       throw new HoldfastError(
@@ -185,6 +185,7 @@ class FakeHost implements JobsHost {
     const rules = this.#rules;
     try {
       const result = rules.run(body, {
+        level: NEWEST_LEVEL,
         date: this.date,
         session: SESSION,
         isTrusted: true,
@@ -211,8 +212,8 @@ class FakeHost implements JobsHost {
     return { id: SESSION, signal: new AbortController().signal, close: async () => undefined };
   }
 
-  hasLevel(): boolean {
-    return true;
+  level(): number {
+    return NEWEST_LEVEL;
   }
 
   async isInMemory(): Promise<boolean> {

@@ -1,6 +1,6 @@
 /** The commands of producers and operators, and the dispatch of all commands. */
-import { JOB_LIMITS, LAST_DATE } from '../registry/index.ts';
-import { malformed, optionalText, queueName, rejected, text, whole } from './input.ts';
+import { JOB_LIMITS, LAST_DATE, type JobQuery, type JobRequest } from '../registry/index.ts';
+import { oneOf, optionalText, queueName, rejected, text, whole } from './input.ts';
 import type { Fields } from './input.ts';
 import { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
@@ -8,23 +8,20 @@ import { declarers, idOf, jobsIn, Lane, type Job } from './state.ts';
 import { sync } from './sync.ts';
 import { sweep } from './workers.ts';
 
+type CommandType = Exclude<JobRequest, JobQuery>['type'];
+
+const COMMANDS: Record<CommandType, (queues: Queues, command: Fields) => unknown> = {
+  add,
+  sync,
+  sweep,
+  retry: (queues, { id }) => retry(queues, idleJob(queues, text(id, 'id'))),
+  discard: (queues, { id }) => discard(queues, text(id, 'id')),
+  runNow: (queues, { queue }) => runNow(queues, queueName(queue)),
+};
+const TYPES = Object.keys(COMMANDS) as CommandType[];
+
 export function execute(queues: Queues, command: Fields): unknown {
-  switch (command['type']) {
-    case 'add':
-      return add(queues, command);
-    case 'sync':
-      return sync(queues, command);
-    case 'sweep':
-      return sweep(queues, command);
-    case 'retry':
-      return retry(queues, idleJob(queues, text(command['id'], 'id')));
-    case 'discard':
-      return discard(queues, text(command['id'], 'id'));
-    case 'runNow':
-      return runNow(queues, queueName(command['queue']));
-    default:
-      throw malformed('type');
-  }
+  return COMMANDS[oneOf(command['type'], 'type', TYPES)](queues, command);
 }
 
 function add(queues: Queues, command: Fields): { id: string; added: boolean } {

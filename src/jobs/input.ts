@@ -2,7 +2,9 @@
  * Validates the parts of commands and queries, which any client may have written. The messages are
  * replicated results, so none comes from JavaScript's own errors.
  */
+import { supports } from '../base/index.ts';
 import { checkJsonLimits } from '../machine-state/json-limits.ts';
+import { jobRequestFields, visitJobFields } from '../registry/index.ts';
 import { JOB_LIMITS, LAST_DATE, QUEUE_NAME, RejectedCall } from '../registry/index.ts';
 import type { JobPolicy, JobRule, RegistryError } from '../registry/index.ts';
 
@@ -25,6 +27,25 @@ export function parse(body: Uint8Array): Fields {
   } catch {
     throw malformed('body');
   }
+}
+
+/** Treats a field of a later level like an unknown one, as the first release of `level` does. */
+export function requestAt(level: number, body: Uint8Array): Fields {
+  const request = parse(body);
+  const table = jobRequestFields(text(request['type'], 'type'));
+  const isStrict = supports(level, 'strictJobRequests');
+  if (isStrict && !(table && supports(level, table.type))) throw tooEarly(level, 'type');
+  visitJobFields(request, table ?? {}, (feature, name, holder) => {
+    if (feature !== undefined && supports(level, feature)) return;
+    if (isStrict) throw tooEarly(level, `field ${name}`);
+    if (feature !== undefined) holder[name] = undefined;
+  });
+  return request;
+}
+
+function tooEarly(level: number, what: string): RejectedCall {
+  const part = `the ${what.slice(0, 40).replaceAll(/[^\w ]/g, '?')} of this request of jobs`;
+  return rejected('wrong-version', `${part} needs a cluster level above ${level}`);
 }
 
 export function fields(value: unknown): Fields {

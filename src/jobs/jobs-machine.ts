@@ -5,7 +5,7 @@ import { resetSources } from '../machine-state/strings.ts';
 import type { HostedJobs, JobsCall, MachineReader, QueueDetails } from '../registry/index.ts';
 import type { QueuePermission, VoterView } from '../registry/index.ts';
 import { execute } from './commands.ts';
-import { parse } from './input.ts';
+import { requestAt } from './input.ts';
 import { query, queueDetails } from './queries.ts';
 import { Queues } from './queues.ts';
 import { initialState, type JobsState } from './state.ts';
@@ -38,7 +38,7 @@ export class JobsMachine implements HostedJobs {
     state.begin();
     try {
       const queues = new Queues(state.fields, call, this.#heapBytes);
-      const result = execute(queues, parse(body));
+      const result = execute(queues, requestAt(call.level, body));
       queues.save();
       state.fields.counter ||= 1;
       state.check();
@@ -48,8 +48,8 @@ export class JobsMachine implements HostedJobs {
     }
   }
 
-  query(body: Uint8Array, denial: QueuePermission): Uint8Array {
-    return encode(query(this.#created?.fields ?? initialState(), parse(body), denial));
+  query(body: Uint8Array, level: number, denial: QueuePermission): Uint8Array {
+    return encode(query(this.#created?.fields ?? initialState(), requestAt(level, body), denial));
   }
 
   queues(): readonly QueueDetails[] {

@@ -1,21 +1,14 @@
 /** The registry's interface to the built-in machine of jobs, which `src/jobs` implements. */
 import type { HostedState } from './hosted-state.ts';
-import type { QueueDetails } from './schema/job-types.ts';
+import type { QueueDetails, VoterView } from './schema/job-types.ts';
 import type { RegistryError } from './schema/types.ts';
-
-/** The voters of a cluster, as its leader sees them. */
-export interface VoterView {
-  /** The voters that do not respond, or have lost their data. */
-  readonly missing: readonly string[];
-  /** The others, if the loss of one more would cost the majority. */
-  readonly needed: readonly string[];
-}
 
 /** Returns an error if the caller lacks a permission on the queue. */
 export type QueuePermission = (verb: 'read' | 'write', queue: string) => RegistryError | undefined;
 
 /** The context of a command of jobs. It is the same on every replica. */
 export interface JobsCall {
+  readonly level: number;
   /** See `RegistryState.date`. */
   readonly date: number;
   /** The acting session; 0 for none. */
@@ -40,7 +33,7 @@ export interface HostedJobs extends HostedState {
   readonly isUsed: boolean;
   /** Like `HostedMachine.run`. It throws only `RejectedCall`. */
   run(body: Uint8Array, call: JobsCall): Uint8Array;
-  query(body: Uint8Array, denial: QueuePermission): Uint8Array;
+  query(body: Uint8Array, level: number, denial: QueuePermission): Uint8Array;
   queues(): readonly QueueDetails[];
   /** For the leader: a command that records ended sessions and missing voters, if there are any. */
   due(isOpen: (session: number) => boolean, voters: () => VoterView): Uint8Array | undefined;

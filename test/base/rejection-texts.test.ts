@@ -26,6 +26,10 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
     'a token cannot replace a login with which it would end',
     'Log in with a password or certificate',
   ],
+  [
+    'the field keep of this request of jobs needs a cluster level above 6',
+    'above 6: `holdfast level` shows what the cluster waits for',
+  ],
   ['a grant allows nothing', 'a permission must allow'],
   ['a grant from "b" to "a" has no names', 'from "b" to "a" has an empty range'],
   ['a user\'s name has no colon, unlike "a:b"', 'name "a:b" needs cluster level 4'],

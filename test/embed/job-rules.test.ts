@@ -1,8 +1,9 @@
 /** The replicated rules of jobs, with several workers whose sessions and nodes a test controls. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { JobsMachine } from '../../src/jobs/index.ts';
-import { RejectedCall } from '../../src/registry/index.ts';
+import { JOB_REQUESTS, RejectedCall } from '../../src/registry/index.ts';
 import type { EndedRun, JobClaims, JobPolicy, VoterView } from '../../src/registry/index.ts';
 
 const POLICY: JobPolicy = { attempts: 10, lostRuns: 2, lostDelayMs: 30_000 };
@@ -12,6 +13,7 @@ const COMPLETE = { missing: [], needed: [] };
 /** The worker of session N runs on the node `nN`. */
 class Rig {
   machine = new JobsMachine();
+  level = NEWEST_LEVEL;
   date = 1_900_000_000_000;
   maxBytes = Infinity;
   readonly closed = new Set<number>();
@@ -21,6 +23,7 @@ class Rig {
     const body = command instanceof Uint8Array ? command : Buffer.from(JSON.stringify(command));
     try {
       const result = this.machine.run(body, {
+        level: this.level,
         date: this.date,
         session,
         isTrusted: true,
@@ -307,6 +310,39 @@ test('[JOB-21] a job wakes one idle worker, which passes the call on if more are
   assert.deepEqual(rig.woken, [1, 2]);
   rig.claim(2);
   assert.deepEqual(rig.woken, [1, 2]);
+});
+
+test('[JOB-23] level 5 ignores an unknown field, and level 6 rejects it at any depth', () => {
+  const rig = new Rig();
+  const calls = {
+    'field other': () => rig.apply({ type: 'add', queue: 'q', data: '', other: null }),
+    'field keep': () => rig.sync(1, { policy: { ...POLICY, keep: 1 } }),
+    'field 5': () => rig.sync(1, {}, { ended: [['q:1', 1, 'done', 0, '', 'result']] }),
+  };
+  for (const [what, call] of Object.entries({ ...calls, type: () => rig.apply({ type: 'get' }) })) {
+    const message = `the ${what} of this request of jobs needs a cluster level above ${rig.level}`;
+    assert.throws(call, {
+      rejection: { type: 'error', code: 'wrong-version', message, fields: {} },
+    });
+  }
+  rig.level = 5;
+  for (const call of Object.values(calls)) call();
+  assert.equal(rig.queue.running, 1);
+});
+
+test('[JOB-23] at level 5, a request or field of a later level counts as unknown', (t) => {
+  const before = structuredClone(JOB_REQUESTS);
+  t.after(() => Object.assign(JOB_REQUESTS, before));
+  Object.assign(JOB_REQUESTS.add, { key: 'strictJobRequests' });
+  Object.assign(JOB_REQUESTS.retry, { type: 'strictJobRequests' });
+  const rig = new Rig();
+  const add = () => rig.apply({ type: 'add', queue: 'q', data: '', key: 'k' }).added;
+  const retry = () => rig.apply({ type: 'retry', id: 'q:1' });
+  rig.level = 5;
+  assert.deepEqual([add(), add()], [true, true]);
+  assert.throws(retry, (error: RejectedCall) => error.rejection.message.endsWith('invalid type'));
+  rig.level = 6;
+  assert.deepEqual([add(), add(), retry()], [true, false, false]);
 });
 
 test('[JOB-20] damaged commands are rejected without a change, or keep the state sound', () => {

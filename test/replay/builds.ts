@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { RELEASE } from '../../src/base/index.ts';
 import { codecs } from '../../src/client/values/codecs.ts';
+import { JobsMachine } from '../../src/jobs/index.ts';
 import { defineStateMachine, SortedMap, StateMap } from '../../src/machine/index.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
@@ -12,6 +13,7 @@ import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
 export interface Build {
   readonly release: string;
   readonly RegistryStateMachine: typeof RegistryStateMachine;
+  readonly JobsMachine: typeof JobsMachine;
   readonly WallClock: typeof WallClock;
   readonly defineStateMachine: typeof defineStateMachine;
   readonly StateMap: typeof StateMap;
@@ -22,6 +24,7 @@ export interface Build {
 export const THIS_BUILD: Build = {
   release: RELEASE,
   RegistryStateMachine,
+  JobsMachine,
   WallClock,
   defineStateMachine,
   StateMap,
@@ -32,6 +35,7 @@ export const THIS_BUILD: Build = {
 /** The modules that export the parts of a `Build`. Each release has only some of them. */
 const MODULES = [
   'registry/index.js',
+  'jobs/index.js',
   'machine/index.js',
   'client/values/codecs.js',
   'server/life/wall-clock.js',

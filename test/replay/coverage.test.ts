@@ -4,16 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LEVELS } from '../../src/base/index.ts';
+import { levelFor, LEVELS } from '../../src/base/index.ts';
 import {
   BARE_HEADER,
   CLUSTER_LIMIT_TABLE,
   CommandKind,
   decodeCommand,
   encodeCommand,
+  JOB_REQUESTS,
   levelForCommand,
   NO_LEASE,
   type CompareOperator,
+  type FieldTable,
+  type JobQuery,
   type RegistryCommand,
   type RegistryErrorCode,
   type RegistryLimits,
@@ -27,7 +30,8 @@ import {
 import { THIS_BUILD } from './builds.ts';
 import { call, get, leasePut, oneKey, put, range, remove, txn } from './commands.ts';
 import { resultOf, unlessMalformed } from './differences.ts';
-import { readLog, toBytes, toText, type RecordedLog, type Section } from './log-file.ts';
+import { commandToRecord, JOB_LEVELS, readLog, toBytes, toText } from './log-file.ts';
+import type { RecordedLog, Section } from './log-file.ts';
 import { Replica } from './replica.ts';
 import { sampleCommands } from './scenarios/samples.ts';
 
@@ -170,7 +174,7 @@ function rejections(level: number, section: Section, name: keyof RegistryLimits,
 }
 
 for (const { level } of LEVELS) {
-  const remedy = `extend test/replay/scenarios, and run \`npm run record:log -- ${level}\``;
+  const remedy = `extend test/replay/scenarios, and run ${commandToRecord(level, 'level')}`;
 
   test(`[LEVEL-42] the log of level ${level} has every command, part and error code`, () => {
     const found = new Set(contents(readLog(level)));
@@ -190,5 +194,54 @@ for (const { level } of LEVELS) {
         assert.notDeepEqual(rejections(level, section, name, by), recorded, text);
       }
     }
+  });
+}
+
+/** Queries are not replicated. As commands, they are rejected. */
+const JOB_QUERIES: Readonly<Record<JobQuery['type'], true>> = { queues: true, list: true };
+
+/** Names the fields that a level has, like `sync.wants.policy.limit`. */
+function* fieldsUpTo(level: number, path: string, table: FieldTable): Generator<string> {
+  for (const [name, field] of Object.entries(table)) {
+    const [feature, parts = {}] = typeof field === 'string' ? [field] : field;
+    if (levelFor(feature) > level) continue;
+    yield `${path}.${name}`;
+    yield* fieldsUpTo(level, `${path}.${name}`, Array.isArray(parts) ? parts[0] : parts);
+  }
+}
+
+/** Names the fields of a request. The items of a list count as the list, and as its positions. */
+function* fieldsIn(path: string, value: unknown): Generator<string> {
+  if (typeof value !== 'object' || value === null) return;
+  for (const [name, part] of Object.entries(value)) {
+    const isItem = Array.isArray(value) && typeof part === 'object';
+    if (!isItem) yield `${path}.${name}`;
+    yield* fieldsIn(isItem ? path : `${path}.${name}`, part);
+  }
+}
+
+/** Names the fields of the executed commands of jobs, and the types of the rejected ones. */
+function* jobContents({ sections }: RecordedLog): Generator<string> {
+  for (const entry of sections.flatMap(({ entries }) => entries)) {
+    const command = commandIn(entry.command);
+    if (command?.type !== 'machine') continue;
+    const request = unlessMalformed(() => JSON.parse(toText(command.body)) as { type: string });
+    if (isRejection(resultOf(entry.command!, entry.result!))) yield `rejected ${request?.type}`;
+    else yield* fieldsIn(request!.type, request);
+  }
+}
+
+for (const { level } of JOB_LEVELS) {
+  test(`[LEVEL-42] the log of jobs of level ${level} has every request and field`, () => {
+    const found = new Set(jobContents(readLog(level, 'jobs')));
+    const missing = Object.entries(JOB_REQUESTS)
+      .filter(([, { type }]) => levelFor(type) <= level)
+      .flatMap(([type, table]) => [
+        `rejected ${type}`,
+        ...(type in JOB_QUERIES ? [] : fieldsUpTo(level, type, table)),
+      ])
+      .filter((name) => !found.has(name));
+    const remedy = `extend test/replay/scenarios, and run ${commandToRecord(level, 'jobs')}`;
+    assert.deepEqual(missing, [], `the log lacks ${missing.join(', ')}: ${remedy}`);
   });
 }

@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { LEVELS, supports } from '../../src/base/index.ts';
 
 /** A log entry. It has one of `command`, `level` and `note`. */
 export interface Entry {
@@ -51,21 +52,30 @@ export interface RecordedLog {
   readonly sections: readonly Section[];
 }
 
-export function pathOfLog(level: number): string {
-  return `test/replay/logs/level-${level}.json.br`;
+/** Each level has a main log. From the level with jobs on, it has another one for them. */
+export type Part = 'level' | 'jobs';
+
+export const JOB_LEVELS: typeof LEVELS = LEVELS.filter(({ level }) => supports(level, 'jobs'));
+
+export function pathOfLog(level: number, part: Part = 'level'): string {
+  return `test/replay/logs/${part}-${level}.json.br`;
 }
 
-export function readLog(level: number): RecordedLog {
-  const path = pathOfLog(level);
+export function commandToRecord(level: number, part: Part): string {
+  return `\`npm run record:log -- ${part === 'jobs' ? '--jobs ' : ''}${level}\``;
+}
+
+export function readLog(level: number, part: Part = 'level'): RecordedLog {
+  const path = pathOfLog(level, part);
   if (!existsSync(path)) {
-    throw new Error(`level ${level} has no recorded log: run \`npm run record:log -- ${level}\``);
+    throw new Error(`${path} is missing: run ${commandToRecord(level, part)}`);
   }
   return JSON.parse(brotliDecompressSync(readFileSync(path)).toString()) as RecordedLog;
 }
 
-export function writeLog(log: RecordedLog): void {
+export function writeLog(log: RecordedLog, part: Part): void {
   const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 10 };
-  writeFileSync(pathOfLog(log.level), brotliCompressSync(JSON.stringify(log), { params }));
+  writeFileSync(pathOfLog(log.level, part), brotliCompressSync(JSON.stringify(log), { params }));
 }
 
 export function toText(bytes: Uint8Array): string {

@@ -1,17 +1,17 @@
 /** `npm run record:log -- LEVEL`: see `USAGE` and README.md beside this file. */
 import { existsSync } from 'node:fs';
-import { FIRST_LEVEL, NEWEST_LEVEL, releaseOf } from '../../src/base/index.ts';
+import { FIRST_LEVEL, NEWEST_LEVEL, releaseOf, supports } from '../../src/base/index.ts';
 import { RELEASES } from '../upgrade/releases.ts';
 import { loadBuild, THIS_BUILD, type Build } from './builds.ts';
 import { describeDifference, expectedOf, firstDifference, isSame } from './differences.ts';
-import { pathOfLog, writeLog, type Section } from './log-file.ts';
+import { pathOfLog, writeLog, type Part, type Section } from './log-file.ts';
 import { Recorder, type Scenario } from './recorder.ts';
 import { replay } from './replica.ts';
 import { SCENARIOS } from './scenarios/index.ts';
 
-const USAGE = `usage: npm run record:log -- LEVEL [BUILD [LATER_BUILD...]]
+const USAGE = `usage: npm run record:log -- [--jobs] LEVEL [BUILD [LATER_BUILD...]]
 
-Records the log of a level from ${FIRST_LEVEL} to ${NEWEST_LEVEL}.
+Records the log of a level from ${FIRST_LEVEL} to ${NEWEST_LEVEL}, or with --jobs its log of jobs.
 A build is the directory of a built checkout or of an unpacked package. BUILD, this checkout by
 default, must be of the release that brings the level. Each LATER_BUILD replays the log, and its
 differences are printed and recorded.`;
@@ -53,34 +53,35 @@ async function compare(build: Build, level: number, section: Section): Promise<S
 }
 
 /** Returns why the build may not record the level's log; undefined if it may. */
-function objection(level: number, build: Build): string | undefined {
+function objection(level: number, part: Part, build: Build): string | undefined {
   const release = releaseOf(level);
-  if (release === undefined) return USAGE;
-  if (existsSync(pathOfLog(level)) && RELEASES.some(({ version }) => version === release)) {
+  if (release === undefined || (part === 'jobs' && !supports(level, 'jobs'))) return USAGE;
+  if (existsSync(pathOfLog(level, part)) && RELEASES.some(({ version }) => version === release)) {
     return `level ${level} was released with ${release}, so its log is final: add a new level`;
   }
   if (build.release === release) return undefined;
   return `level ${level} is recorded with release ${release}, but this build is ${build.release}`;
 }
 
-async function main([named, ...directories]: readonly string[]): Promise<void> {
+async function main(part: Part, [named, ...directories]: readonly string[]): Promise<void> {
   const level = Number(named);
   const [build = THIS_BUILD, ...later] = await Promise.all(directories.map(loadBuild));
-  const reason = objection(level, build);
+  const reason = objection(level, part, build);
   if (reason !== undefined) {
     console.error(reason);
     process.exitCode = 1;
     return;
   }
   const sections: Section[] = [];
-  for (const scenario of SCENARIOS.filter(({ since }) => since <= level)) {
+  for (const scenario of SCENARIOS[part].filter(({ since }) => since <= level)) {
     let section = await record(build, level, scenario);
     for (const other of later) section = await compare(other, level, section);
     sections.push(section);
   }
-  writeLog({ level, releases: [build, ...later].map(({ release }) => release), sections });
+  writeLog({ level, releases: [build, ...later].map(({ release }) => release), sections }, part);
   const count = sections.reduce((sum, { entries }) => sum + entries.length, 0);
-  console.log(`${pathOfLog(level)}: ${count} entries in ${sections.length} sections`);
+  console.log(`${pathOfLog(level, part)}: ${count} entries in ${sections.length} sections`);
 }
 
-await main(process.argv.slice(2));
+const words = process.argv.slice(2);
+await (words[0] === '--jobs' ? main('jobs', words.slice(1)) : main('level', words));

@@ -133,6 +133,11 @@ export class Recorder {
     return this.raw(this.encode(command, sender));
   }
 
+  /** Runs a query, which is no entry of the log. */
+  query(bytes: Uint8Array): Uint8Array {
+    return this.#replica.machine.query(bytes);
+  }
+
   /** Sends each command, whatever its result. */
   each(commands: readonly RegistryCommand[], sender?: Sender): void {
     for (const command of commands) this.send(command, sender);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { LEVELS } from '../../src/base/index.ts';
 import { THIS_BUILD } from './builds.ts';
 import { firstDifference } from './differences.ts';
-import { readLog, type Section } from './log-file.ts';
+import { JOB_LEVELS, readLog, type Section } from './log-file.ts';
 import { replay } from './replica.ts';
 
 const REMEDY =
@@ -26,9 +26,14 @@ function withFewerCheckpoints(section: Section): Section {
   return { ...section, entries };
 }
 
-for (const { level, release } of LEVELS) {
-  test(`[LEVEL-41] the log of level ${level} replays as ${release} recorded it`, async () => {
-    const log = readLog(level);
+const LOGS = [
+  ...JOB_LEVELS.map((one) => ({ ...one, part: 'jobs' as const, name: 'the log of jobs' })),
+  ...LEVELS.map((one) => ({ ...one, part: 'level' as const, name: 'the log' })),
+];
+
+for (const { level, release, part, name } of LOGS) {
+  test(`[LEVEL-41] ${name} of level ${level} replays as ${release} recorded it`, async () => {
+    const log = readLog(level, part);
     assert.deepEqual([log.level, log.releases[0]], [level, release]);
     for (const whole of log.sections) {
       for (const mode of ['continuous', 'restoring'] as const) {
@@ -42,8 +47,8 @@ for (const { level, release } of LEVELS) {
 }
 
 test('[LEVEL-41] releases differ only in the text for one malformed command', () => {
-  const differences = LEVELS.flatMap(({ level }) =>
-    readLog(level).sections.flatMap(({ name, entries }) =>
+  const differences = LOGS.flatMap(({ level, part }) =>
+    readLog(level, part).sections.flatMap(({ name, entries }) =>
       entries.flatMap(({ index, changes = [] }) =>
         changes.map(({ release }) => `level ${level}, "${name}", entry ${index}: ${release}`),
       ),

@@ -37,7 +37,8 @@ export class Replica {
     for (const name of names) {
       machines.set(name, scriptedMachine(build, level, name).guest() as HostedMachine);
     }
-    const registry = new build.RegistryStateMachine({ machines });
+    const jobs = level >= 5 && { jobs: new build.JobsMachine() };
+    const registry = new build.RegistryStateMachine({ machines, ...jobs });
     this.machine = registry;
     this.#readNote = (note, time) => new build.WallClock(() => 0, registry).read(note, time);
   }

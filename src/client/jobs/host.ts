@@ -1,6 +1,8 @@
 /** What jobs need from a client. `testJobs` provides the same without a cluster. */
 import { HoldfastError, levelFor, releaseOf, supports } from '../../base/index.ts';
-import { JOBS, type JobCommand, type JobQuery } from '../../registry/schema/index.ts';
+import type { Feature, Outcome } from '../../base/index.ts';
+import { JOB_REQUESTS, JOBS, visitJobFields } from '../../registry/schema/index.ts';
+import type { JobRequest } from '../../registry/schema/index.ts';
 import type { MachineAnswer, RawMachine, RawMachineCommand } from '../api/machines.ts';
 import type { Session } from '../api/sessions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
@@ -23,8 +25,8 @@ export interface JobsHost {
   /** Yields the events of a machine name, from a revision on. */
   watch(name: string, from: number, signal: AbortSignal): AsyncIterable<{ event: unknown }>;
   openSession(label: string): Promise<WorkerSession>;
-  /** Whether a node has reported a level with jobs. */
-  hasLevel(): boolean;
+  /** The highest level that a node has reported. */
+  level(): number;
   /** Whether the connected node keeps its log in memory only. */
   isInMemory(): Promise<boolean>;
 }
@@ -41,7 +43,7 @@ export function hostOf(calls: RegistryCalls): JobsHost {
     machine: machine(JOBS),
     watch: (name, from, signal) => machine(name).watch({ topic: '', from, signal }),
     openSession: (label) => calls.sessions.open({ label }),
-    hasLevel: () => supports(link.level ?? 0, 'jobs'),
+    level: () => link.level ?? 0,
     async isInMemory() {
       const call = { repeatable: true, timeoutMs: requestTimeoutMs, signal: undefined };
       return statusIn(await link.call({ ...call, request: { type: 'status' } })).store === 'memory';
@@ -49,16 +51,31 @@ export function hostOf(calls: RegistryCalls): JobsHost {
   };
 }
 
-export function encodeRequest(request: JobCommand | JobQuery): RawMachineCommand {
+export function encodeRequest(request: JobRequest): RawMachineCommand {
   return { needs: 1, body: Buffer.from(JSON.stringify(request)) };
+}
+
+type Send<T = MachineAnswer> = (encoded: RawMachineCommand) => Promise<T>;
+
+/** Sends a request unless the cluster's level lacks one of its fields: level 5 would ignore it. */
+export function sendAtLevel<T>(host: JobsHost, request: JobRequest, send: Send<T>): Promise<T> {
+  const used: Feature[] = [];
+  visitJobFields(request, JOB_REQUESTS[request.type], (one) => one !== 'jobs' && used.push(one!));
+  const lacking = (): Feature | undefined => used.find((one) => !supports(host.level(), one));
+  if (lacking() === undefined) return send(encodeRequest(request));
+  // The level may be unknown until a node has responded.
+  return host.machine.query(encodeRequest({ type: 'list', limit: 0 }).body).then(() => {
+    if (lacking()) throw tooEarly('this call needs', levelFor(lacking()!), 'not-applied');
+    return send(encodeRequest(request));
+  });
 }
 
 export function decodeResult({ buffer, byteOffset, length }: Uint8Array): unknown {
   return JSON.parse(Buffer.from(buffer, byteOffset, length).toString());
 }
 
-export function resultOf<T>(host: JobsHost, response: Promise<MachineAnswer>): Promise<T> {
-  return response.then(
+export function resultOf<T>(host: JobsHost, request: JobRequest, send: Send): Promise<T> {
+  return sendAtLevel(host, request, send).then(
     ({ payload }) => decodeResult(payload) as T,
     (error: unknown) => explainLevel(host, error),
   );
@@ -67,9 +84,12 @@ export function resultOf<T>(host: JobsHost, response: Promise<MachineAnswer>): P
 /** Rethrows an error, in terms of jobs if the cluster's level is too low for them. */
 export function explainLevel(host: JobsHost, error: unknown): never {
   if (!(error instanceof HoldfastError) || !BELOW_LEVEL.has(error.code)) throw error;
-  if (host.hasLevel() && error.code !== 'no-such-machine') throw error;
-  const level = levelFor('jobs');
-  const rule = `jobs need cluster level ${level}: every node must run ${releaseOf(level)} or later`;
+  if (supports(host.level(), 'jobs') && error.code !== 'no-such-machine') throw error;
+  throw tooEarly('jobs need', levelFor('jobs'), error.outcome);
+}
+
+function tooEarly(what: string, level: number, outcome: Outcome): HoldfastError {
+  const rule = `${what} cluster level ${level}: every node must run ${releaseOf(level)} or later`;
   const text = `${rule}. \`holdfast level\` shows what the cluster waits for`;
-  throw new HoldfastError('wrong-version', text, { outcome: error.outcome });
+  return new HoldfastError('wrong-version', text, { outcome });
 }

@@ -1,5 +1,5 @@
 /** Implements `Jobs`: the calls of producers and operators. Handlers go to a `JobWorker`. */
-import { checkKnownOptions, HoldfastError, optionNames } from '../../base/index.ts';
+import { checkKnownOptions, HoldfastError, optionNames, supports } from '../../base/index.ts';
 import { isStandardSchema, SCHEMA_LIBRARIES } from '../../base/standard-schema.ts';
 import { JOB_LIMITS, type JobCommand, type JobQuery } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration } from '../api/common.ts';
@@ -9,7 +9,7 @@ import type { QueueDetails, QueueOptions, ScheduleDetails } from '../api/jobs.ts
 import type { ReadOptions } from '../api/keys.ts';
 import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
-import { decodeResult, encodeRequest, resultOf, type JobsHost } from './host.ts';
+import { decodeResult, resultOf, sendAtLevel, type JobsHost } from './host.ts';
 import { addCommand, checkFunction, checkName, cronSettings, durationOrZero } from './options.ts';
 import { invalid, parseData, withChecked, workSettings } from './options.ts';
 import { traceAdd } from './tracing.ts';
@@ -88,8 +88,9 @@ export class ClientJobs implements Jobs {
       op: async (data, options = {}) => {
         const command = await prepare(data, options, (add) => Promise.resolve(add));
         // Rejects with the reason if the cluster has no jobs yet.
-        if (!this.#host.hasLevel()) await this.list({ limit: 0 });
-        const operation = this.#host.machine.operation(encodeRequest(command));
+        if (!supports(this.#host.level(), 'jobs')) await this.list({ limit: 0 });
+        const encoded = await sendAtLevel(this.#host, command, (one) => Promise.resolve(one));
+        const operation = this.#host.machine.operation(encoded);
         return { ...operation, read: (result) => decodeResult(operation.read(result)) as AddedJob };
       },
       work: (handler, options = {}) => {
@@ -153,11 +154,11 @@ export class ClientJobs implements Jobs {
 
   #propose<T>(command: JobCommand, options: CallOptions | undefined): Promise<T> {
     knownOptions('call', options);
-    return resultOf(this.#host, this.#host.machine.propose(encodeRequest(command), options));
+    return resultOf(this.#host, command, (one) => this.#host.machine.propose(one, options));
   }
 
   #query<T>(query: JobQuery, options: ReadOptions | undefined): Promise<T> {
-    return resultOf(this.#host, this.#host.machine.query(encodeRequest(query).body, options));
+    return resultOf(this.#host, query, ({ body }) => this.#host.machine.query(body, options));
   }
 
   /** Warns once if no disk keeps the jobs. */

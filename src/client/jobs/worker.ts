@@ -6,7 +6,7 @@ import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/in
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
-import { decodeResult, encodeRequest, explainLevel } from './host.ts';
+import { decodeResult, explainLevel, sendAtLevel } from './host.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
 import { invalid, type WorkSettings } from './options.ts';
 import { Run } from './run.ts';
@@ -203,13 +203,13 @@ export class JobWorker {
 
   async #sync(session: WorkerSession, command: SyncJobsCommand): Promise<void> {
     const options = { session: session.id, signal: session.signal };
-    const { payload, revision } = await this.#host.machine
-      .propose(encodeRequest(command), options)
-      .catch((error: unknown) => {
-        this.#isInDoubt ||= (error as HoldfastError).outcome !== 'not-applied';
-        this.#isRejected ||= (error as HoldfastError).code === 'quarantined';
-        return explainLevel(this.#host, error);
-      });
+    const { payload, revision } = await sendAtLevel(this.#host, command, (one) =>
+      this.#host.machine.propose(one, options),
+    ).catch((error: unknown) => {
+      this.#isInDoubt ||= (error as HoldfastError).outcome !== 'not-applied';
+      this.#isRejected ||= (error as HoldfastError).code === 'quarantined';
+      return explainLevel(this.#host, error);
+    });
     this.#ended.splice(0, command.ended.length);
     this.#isInDoubt = false;
     this.#isRejected &&= command.wants.length === 0;

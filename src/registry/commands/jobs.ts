@@ -30,6 +30,7 @@ export function jobsCall(
   const { budget, limits } = state;
   const { heapBytes = Infinity, totalBytes = Infinity } = budget.limit ?? {};
   return {
+    level: state.level,
     date: state.date,
     session,
     isTrusted: state.rights.isOpen || login === NODE,

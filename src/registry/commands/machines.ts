@@ -296,7 +296,8 @@ export function askMachine(
 ): MachineReply | RegistryError {
   const jobs = jobsNamed(state, name);
   if (jobs !== undefined) {
-    const payload = resultOrRejection(() => jobs.query(body, queuePermission(state, login)));
+    const denial = queuePermission(state, login);
+    const payload = resultOrRejection(() => jobs.query(body, state.level, denial));
     return 'code' in payload
       ? payload
       : { type: 'machine', revision: state.store.revision, payload };

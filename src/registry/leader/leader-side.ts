@@ -1,8 +1,7 @@
 import { encodeCommand, expiresSessions, BARE_HEADER } from '../schema/codec/command.ts';
 import { supports, type HoldfastError } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
-import type { VoterView } from '../hosted-jobs.ts';
-import { JOBS } from '../schema/job-types.ts';
+import { JOBS, type VoterView } from '../schema/job-types.ts';
 import { REGISTRY } from '../machine-digests.ts';
 import { MachineTasks } from './machine-tasks.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';

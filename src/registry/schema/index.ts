@@ -20,6 +20,7 @@ export {
   MAX_TXN_DEPTH,
   type RegistryLimits,
 } from './cluster-limits.ts';
+export * from './job-requests.ts';
 export * from './job-types.ts';
 export { derivedLease, leaseWith, NO_LEASE } from './lease-id.ts';
 export { checkNamedLimits, limitsAt, resolveLimits } from './limits.ts';

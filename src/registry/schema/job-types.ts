@@ -133,6 +133,17 @@ export type JobQuery =
       readonly limit: number;
     };
 
+/** The voters of a cluster, as its leader sees them. */
+export interface VoterView {
+  /** The voters that do not respond, or have lost their data. */
+  readonly missing: readonly string[];
+  /** The others, if the loss of one more would cost the majority. */
+  readonly needed: readonly string[];
+}
+
+/** Only the leader sends `sweep`. */
+export type JobRequest = JobCommand | JobQuery | ({ readonly type: 'sweep' } & VoterView);
+
 /** A job, as `list` returns it. Dates are in ms since 1970. */
 export interface JobDetails<Data = unknown> {
   readonly id: string;

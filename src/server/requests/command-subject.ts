@@ -1,8 +1,8 @@
 /** Finds the data that a command is about, for the log and the audit file. */
 import { unreachable } from '../../base/index.ts';
-import { oneOf, parse, text } from '../../jobs/input.ts';
-import { JOBS, type ByteString, type MachineRequest } from '../../registry/index.ts';
-import type { RegistryCommand, SessionId } from '../../registry/index.ts';
+import { parse, text } from '../../jobs/input.ts';
+import { jobRequestFields, JOBS, type ByteString } from '../../registry/index.ts';
+import type { MachineRequest, RegistryCommand, SessionId } from '../../registry/index.ts';
 
 export interface Subject {
   readonly map?: ByteString;
@@ -16,17 +16,17 @@ export interface Subject {
   readonly session?: SessionId;
 }
 
-const JOB_REQUESTS = ['add', 'retry', 'discard', 'runNow', 'sync', 'list', 'queues'] as const;
-
 /** Describes a command or query of jobs, with a type such as `jobs.add`; undefined for others. */
 export function jobRequestOf(request: object): (Subject & { type: string }) | undefined {
   const { type: kind, machine, body } = request as Partial<MachineRequest>;
   if (kind !== 'machine' || machine !== JOBS) return undefined;
   try {
     const { type: given, queue = '*', id } = parse(body!);
-    const type = `jobs.${oneOf(given, 'type', JOB_REQUESTS)}`;
-    if (given === 'sync' || given === 'queues') return { type };
-    if (given !== 'retry' && given !== 'discard') return { type, queue: text(queue, 'queue') };
+    const fields = jobRequestFields(text(given, 'type'));
+    if (fields === undefined) return { type: 'jobs' };
+    const type = `jobs.${given as string}`;
+    if ('queue' in fields) return { type, queue: text(queue, 'queue') };
+    if (!('id' in fields)) return { type };
     const job = text(id, 'id');
     return { type, queue: job.split(':', 1)[0]!, job };
   } catch {

@@ -1,9 +1,12 @@
 /** The scenarios from which a level's log is recorded. Replaying a log does not use them. */
+import type { Part } from '../log-file.ts';
 import type { Scenario } from '../recorder.ts';
 import { COLLECTIONS } from './collections.ts';
 import { DENIALS } from './denials.ts';
 import { GENERATED } from './generated.ts';
 import { INTERACTIONS } from './interactions.ts';
+import { JOB_EDGES } from './job-limits.ts';
+import { JOBS } from './jobs.ts';
 import { KEYS } from './keys.ts';
 import { LIMITS } from './limits.ts';
 import { MACHINE_CALLS } from './machine-calls.ts';
@@ -16,7 +19,7 @@ import { TIMERS } from './timers.ts';
 import { TRANSACTIONS } from './transactions.ts';
 import { UPGRADES } from './upgrades.ts';
 
-export const SCENARIOS: readonly Scenario[] = [
+const REGISTRY: readonly Scenario[] = [
   ...KEYS,
   ...SESSIONS,
   ...TRANSACTIONS,
@@ -33,3 +36,8 @@ export const SCENARIOS: readonly Scenario[] = [
   ...MACHINE_STATE,
   ...GENERATED,
 ];
+
+export const SCENARIOS: Readonly<Record<Part, readonly Scenario[]>> = {
+  level: REGISTRY,
+  jobs: [...JOBS, ...JOB_EDGES],
+};
