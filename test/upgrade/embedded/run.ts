@@ -3,18 +3,19 @@ import assert from 'node:assert/strict';
 import { gte } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
-import { connect, type HoldfastClient } from '../../../src/client/index.ts';
+import { connect, type HoldfastClient, type Jobs } from '../../../src/client/index.ts';
 import * as present from '../../../src/index.ts';
 import { entryOf, type Build } from '../builds.ts';
 import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 import type { Ending } from '../nodes.ts';
 import { ProgramNodes } from '../program-nodes.ts';
-import { ChoreRounds, type Until } from './chore-rounds.ts';
+import { ChoreRounds, type ChoreMachine, type Until } from './chore-rounds.ts';
 import { choresOf } from './chores.ts';
 import { HANDLED, type Release } from './jobs.ts';
 import { Leases, USER } from './leases.ts';
 import type { Program } from './node-main.ts';
+import { FIRST_WITH_QUEUES, QueueRounds, ROUNDS } from './queue-rounds.ts';
 import { JobWorker } from './worker.ts';
 
 /** Earlier releases have no machines beside the registry, no users and no leases. */
@@ -44,8 +45,7 @@ export async function upgradeEmbedded(
 ): Promise<void> {
   const guard = Guard.start(directory);
   const options = { guard, directory, main: MAIN, initialMembers: IDS, later: [] };
-  const hasChores = gte(version, FIRST_WITH_CHORES);
-  const cluster = new Cluster(await ProgramNodes.prepare<Program>(options), hasChores);
+  const cluster = new Cluster(await ProgramNodes.prepare<Program>(options), version);
   try {
     await runSteps(stepsOf(cluster, from, to), report);
   } finally {
@@ -98,15 +98,18 @@ async function makeRejectedCalls({ registry }: HoldfastClient, name: string): Pr
 
 class Cluster {
   readonly hasChores: boolean;
+  readonly #hasQueues: boolean;
   readonly #nodes: ProgramNodes<Program>;
   readonly #endpoints: readonly string[];
   readonly #leases = new Leases();
   readonly #workers: JobWorker[] = [];
   #admin: HoldfastClient | undefined = undefined;
   #chores: ChoreRounds | undefined = undefined;
+  #queues: QueueRounds | undefined = undefined;
 
-  constructor(nodes: ProgramNodes<Program>, hasChores: boolean) {
-    this.hasChores = hasChores;
+  constructor(nodes: ProgramNodes<Program>, version: string) {
+    this.hasChores = gte(version, FIRST_WITH_CHORES);
+    this.#hasQueues = gte(version, FIRST_WITH_QUEUES);
     this.#nodes = nodes;
     this.#endpoints = IDS.map((id) => nodes.addressOf(id));
   }
@@ -127,6 +130,9 @@ class Cluster {
     for (const key of ['jobs', 'chores']) {
       await access.grant('worker', { kind: 'machines', to: ['read', 'write'], key });
     }
+    if (this.#hasQueues) {
+      await access.grant('worker', { kind: 'queues', to: ['read', 'write'], prefix: ROUNDS });
+    }
     await access.addUser(USER.user, { password: USER.password, roles: ['worker'] });
     await access.addUser(ADMIN.user, { password: ADMIN.password, roles: ['root'] });
     await access.setQuota(FULL, { keys: 1 });
@@ -136,16 +142,19 @@ class Cluster {
   }
 
   async begin(builds: readonly Build[]): Promise<void> {
-    const machines = [];
+    const [machines, jobs] = [[] as ChoreMachine[], [] as Jobs[]];
     for (const [at, build] of builds.entries()) {
       const [name, endpoints] = [`worker-${at}`, this.#endpoints];
       const release = (await import(entryOf(build))) as Release;
-      const client = await release.connect({ endpoints, ...USER, requestTimeout: '20s' });
+      const times = { requestTimeout: '20s', sessionTtl: '60s' };
+      const client = await release.connect({ endpoints, ...USER, ...times });
+      jobs.push(client.jobs);
       const between = (): Promise<void> => makeRejectedCalls(client, name);
       this.#workers.push(await JobWorker.begin(name, release, client, between));
       if (this.hasChores) machines.push(client.machine(choresOf(release)));
     }
     if (this.hasChores) this.#chores = new ChoreRounds(machines, this.#until);
+    if (this.#hasQueues) this.#queues = new QueueRounds(jobs, this.#until);
     await this.#goOnAt('a');
   }
 
@@ -196,6 +205,7 @@ class Cluster {
       await this.#nodes.until('timers, effects and events', () => worker.isSettled());
     }
     await this.#chores?.check();
+    await this.#queues?.check();
     await this.#leases.revokeAt(this.#endpoints[0]!);
     await this.#verify();
   }
@@ -204,6 +214,7 @@ class Cluster {
   async #goOnAt(id: string): Promise<void> {
     await this.#leases.useAt(this.#nodes.addressOf(id));
     await this.#chores?.next();
+    await this.#queues?.next();
     await JobWorker.goOn(this.#workers, this.#until, JOBS_PER_STEP);
   }
 

@@ -1,8 +1,9 @@
 /** Upgrades replicas by a rolling deploy under load, with a rollback in the middle. */
-import { gt } from 'semver';
+import { gt, gte } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { LEVELS } from '../../../src/base/index.ts';
 import type { Build } from '../builds.ts';
+import { FIRST_WITH_QUEUES } from '../embedded/queue-rounds.ts';
 import type { EmbeddedUpgradeOptions } from '../embedded/run.ts';
 import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
@@ -35,9 +36,10 @@ export async function upgradeReplicas(
   const fleet = new Fleet({ guard, directory, handOver, holdLevel: !isEmpty });
   const service = new Service(fleet);
   const hasNewLevel = LEVELS.some(({ release }) => gt(release, version));
+  const hasQueues = gte(version, FIRST_WITH_QUEUES);
   const steps: readonly NamedStep[] = [
     [`four replicas of ${from.name} bootstrap a cluster`, () => service.bootstrap(from)],
-    ['clients of both releases begin', () => service.begin([from, to])],
+    ['clients of both releases begin', () => service.begin([from, to], hasQueues)],
     ...(isEmpty ? onEmptyDisks : onStores)(service, { older: from, newer: to, hasNewLevel }),
     ['no call failed, and no write, job or run was lost or doubled', () => service.check()],
   ];

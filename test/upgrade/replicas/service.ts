@@ -7,6 +7,7 @@ import { entryOf, type Build } from '../builds.ts';
 import { ChoreRounds } from '../embedded/chore-rounds.ts';
 import { choresOf } from '../embedded/chores.ts';
 import type { Release } from '../embedded/jobs.ts';
+import { QueueRounds } from '../embedded/queue-rounds.ts';
 import { JobWorker } from '../embedded/worker.ts';
 import type { Ending } from '../nodes.ts';
 import { pause } from '../pace.ts';
@@ -26,6 +27,7 @@ export class Service {
   readonly #clients: HoldfastClient[] = [];
   readonly #workers: JobWorker[] = [];
   #chores: ChoreRounds | undefined = undefined;
+  #queues: QueueRounds | undefined = undefined;
   #first: StatusReport | undefined = undefined;
   /** What the clients have counted under one lock, and the last token of that lock. */
   readonly #guarded = { count: 0, token: 0 };
@@ -41,7 +43,7 @@ export class Service {
   }
 
   /** Clients of each build find the replicas by discovery, and outlive all of them. */
-  async begin(builds: readonly Build[]): Promise<void> {
+  async begin(builds: readonly Build[], hasQueues: boolean): Promise<void> {
     const machines = [];
     for (const [at, build] of builds.entries()) {
       const release = (await import(entryOf(build))) as Release;
@@ -53,6 +55,8 @@ export class Service {
       this.#workers.push(await JobWorker.begin(`worker-${at}`, release, client, between));
     }
     this.#chores = new ChoreRounds(machines, this.#fleet.until);
+    const jobs = this.#clients.map((client) => client.jobs);
+    if (hasQueues) this.#queues = new QueueRounds(jobs, this.#fleet.until);
     await this.#goOn();
   }
 
@@ -156,12 +160,14 @@ export class Service {
       await this.#fleet.until('timers, effects and events', () => worker.isSettled());
     }
     await this.#chores!.check();
+    await this.#queues?.check();
     await this.#countUnderLock(this.#clients[0]!);
     await this.#verify();
   }
 
   async #goOn(): Promise<void> {
     await this.#chores!.next();
+    await this.#queues?.next();
     await JobWorker.goOn(this.#workers, this.#fleet.until, JOBS_PER_STEP);
   }
 
