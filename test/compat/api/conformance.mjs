@@ -32,6 +32,7 @@ if (process.argv[1]?.endsWith('/conformance.mjs')) {
     durable: true,
     systemCalls: false,
     damage: undefined,
+    freesSpaceWithinBytes: 512 * 2 ** 20,
   });
   await check('there are cases, and more of them for a durable store', async () => {
     ok(volatile.length > 20, `${volatile.length}`);

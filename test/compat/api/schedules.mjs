@@ -121,6 +121,42 @@ await check('migrate, edited code and accept', async () => {
   await third.stop();
 });
 
+await check('checkSchedule, and overlap', async () => {
+  const { cron, timeZone, missed } = hf.checkSchedule('0/5 * * * *');
+  deepEqual([cron, timeZone, missed], ['0/5 * * * *', 'UTC', 'once']);
+  await refused('invalid-argument', () => hf.checkSchedule({ cron, timeZone: 'No/Where' }));
+  const started = await startAt(join(scratch(), 'overlap'), { machines: { diary } });
+  const machine = started.machine(diary);
+  for (const overlap of ['allow', 'skip', 'wait']) {
+    const [when, command] = [
+      { cron: '* * * * * *', overlap },
+      { type: 'mail', id: overlap },
+    ];
+    await machine.propose({ type: 'schedule', id: overlap, when, command });
+  }
+  const pending = async (name) =>
+    (await machine.pendingEffects()).filter(({ effect }) => effect === name).length;
+  await until('three dates', async () => (await pending('allow')) >= 3);
+  deepEqual([await pending('skip'), await pending('wait')], [1, 1]);
+  await started.stop();
+});
+
+function* inSteps({ notes }) {
+  for (const step of [1, 2]) yield void notes.set('step', step);
+}
+
+await check('a migration in steps, and new code that gets the state of the old', async () => {
+  const path = join(scratch(), 'steps');
+  const first = await startAt(path, { machines: { diary } });
+  await first.machine(diary).propose({ type: 'note', id: 'old' });
+  await first.stop();
+  const edited = diaryWith({ version: 2, migrate: { 2: inSteps }, apply: () => 'edited' });
+  const second = await startAt(path, { machines: { diary: edited } });
+  equal(await until('the migration', () => second.machine(edited).query('step')), 2);
+  has(await second.machine(edited).query('old'), 'uuid');
+  await second.stop();
+});
+
 await check('skipEntries of a node and of backupStore', async () => {
   const [path, file] = ['fragile', 'backup.hfb'].map((name) => join(scratch(), name));
   const skipEntries = [await breakNode(await startAt(path, { machines }))];

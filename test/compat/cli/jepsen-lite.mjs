@@ -17,6 +17,25 @@ async function simulations() {
   json('replay', await jepsenLite(0, `replay --seed 1 ${CLUSTER} --log --report r.html -w json`));
 }
 
+const LOCK_TEST = `
+export default {
+  setup: () => ({ count: 0 }),
+  async workload({ registry, invoke, pause, stopped }, row) {
+    const count = () => registry.withLock('l', { wait: '1s' }, () => ++row.count);
+    while (!stopped()) await invoke('count', { key: 'l' }, count).then(() => pause(50));
+  },
+  check: () => undefined,
+};`;
+
+async function simulatedLocks() {
+  writeFileSync(join(directory, 'locks.mjs'), LOCK_TEST);
+  const small = '--seeds 1 --time 1s --nodes 3 --clients 2';
+  await jepsenLite(0, `simulate --machine locks.mjs --clocks bad --faults pause-holder ${small}`);
+  for (const workload of ['holds', 'jobs']) {
+    await jepsenLite(0, `simulate --workload ${workload} --extras none ${small}`);
+  }
+}
+
 const historyOf = (output) =>
   [
     '{"process":1,"f":"put","key":"k","value":"7","call":1,"return":9,"type":"ok","output":null}',
@@ -110,6 +129,7 @@ async function plans() {
 
 export async function checkJepsenLite() {
   await check('jepsen-lite simulate, replay', simulations);
+  await check('jepsen-lite simulate of locks and jobs', simulatedLocks);
   await check('jepsen-lite check', histories);
   await check('jepsen-lite mutants', mutants);
   await check('jepsen-lite crash-images', realDisks);

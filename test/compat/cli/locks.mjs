@@ -20,6 +20,9 @@ async function locks() {
   equal(errorOf(await holdfastFails(1, 'lock l/a --try -w json')).code, 'locked');
   const all = json('locks', await holdfast('locks l/ --limit 5 -w json'));
   ok(JSON.stringify(all).includes('l/a'));
+  await holdfast(`put l/a 1 --session ${session} --token ${token}`);
+  const stale = `delete l/a --session ${session} --token ${Number(token) + 1} -w json`;
+  equal(errorOf(await holdfastFails(1, stale)).code, 'not-held');
   await holdfast(`unlock l/a --session ${session} --token ${token}`);
   const shared = json('lock', await holdfast('lock l/s --shared --ttl 1m -w json'));
   deepEqual([typeof shared.session, typeof shared.token], ['number', 'number']);

@@ -40,12 +40,13 @@ async function replicas() {
   ok(json('verify', await holdfast('verify --wait 30s --show 5 -w json')));
   await holdfast('verify --quick --quarantine');
   await holdfast('verify --repair');
+  await holdfast('verify --repair --from a');
 }
 
 async function snapshots() {
   const file = join(directory, 'one.hfb');
   await holdfast('put saved yes');
-  await holdfast('snapshot save', file);
+  await holdfast('snapshot save --allow-diverged', file);
   equal((await holdfastFails(2, 'snapshot save', file)).stdout, '');
   json('snapshot save', await holdfast(`snapshot save ${file} --force --local -w json`));
   const report = json('snapshot status', await holdfast(`snapshot status ${file} -w json`));

@@ -1,6 +1,8 @@
 /** Replicas on the command line, their simulation, and a restore from a snapshot of etcd. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { statusOf } from 'holdfast';
+import { claimAddresses } from '../addresses.mjs';
 import { makeCertificates } from '../certificates.mjs';
 import { check, deepEqual, equal, finish, match, until } from '../checks.mjs';
 import { ETCD_PASSWORDS, etcdAs, writeEtcdSnapshot } from '../etcd.mjs';
@@ -8,6 +10,8 @@ import * as commands from './commands.mjs';
 import { json, recordShapes } from './shapes.mjs';
 
 const { directory, endAll, holdfast, jepsenLite, peers, restoredAt, start } = commands;
+const lostAt = await claimAddresses(3);
+const roleOf = ({ status }) => status?.replica.role;
 
 async function serve(line) {
   const node = start('holdfast', `serve ${line}`);
@@ -48,9 +52,32 @@ async function replicas() {
   await Promise.all(stops.map((stop) => stop()));
 }
 
+/** Two of three voters are killed, and the third begins a new cluster. */
+async function recovery() {
+  const [first, , last] = lostAt.map((address) => address.split(':')[1]);
+  const where = `--discover local:${first}-${last}`;
+  const line = `serve ${where}?expect=3 --create true --hand-over 100ms --store memory`;
+  const [survivor, ...lost] = lostAt.map((at) => start('holdfast', `${line} --listen ${at}`));
+  const roles = async () => (await statusOf({ endpoints: lostAt })).map(roleOf).join();
+  await until('three voters', async () => (await roles()) === 'voter,voter,voter');
+  await holdfast(`put kept yes ${where}`);
+  await holdfast(`verify ${where}`);
+  for (const { child } of lost) child.kill('SIGKILL');
+  const { stdout } = await until('the loss of the leader', async () => {
+    const ended = await start('holdfast', `recover ${where} -w json`).ended;
+    return ended.stdout !== '' && ended;
+  });
+  const { clusterId } = json('recover of replicas', stdout);
+  await holdfast(`recover ${where} --abandon ${clusterId}`);
+  equal(await holdfast(`get kept ${where} --timeout 30s`), 'yes\n');
+  survivor.child.kill('SIGTERM');
+  equal((await survivor.ended).code, 0);
+}
+
 await check('snapshot restore --passwords, serve --etcd-version', fromEtcd);
 await Promise.all([
   check('serve, config and other commands with --discover', replicas),
+  check('recover --discover, and local:', recovery),
   check('jepsen-lite replicas', async () => {
     match(await jepsenLite(0, 'replicas --seeds 1 --keep-going --log'), /0 violations/);
   }),

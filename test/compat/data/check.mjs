@@ -18,6 +18,7 @@ import {
 } from './clusters.mjs';
 import { checkDated, checkDatedBackup, checkDigests } from './dated-clusters.mjs';
 import { checkFromEtcd } from './from-etcd.mjs';
+import { checkJobs, checkJobsBackup } from './jobs.mjs';
 import { readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
 import { checkReplicas } from './replicas.mjs';
@@ -186,6 +187,8 @@ await checkEach('dated', checkDated);
 await checkEach('dated', checkDatedBackup, backupOf);
 await checkEach('fromEtcd', checkFromEtcd);
 await checkEach('skipped', checkSkipped);
+await checkEach('jobs', checkJobs);
+await checkEach('jobs', checkJobsBackup, backupOf);
 if (expected.restored !== undefined) await check('a restored cluster', checkRestored);
 await check('the backup', checkBackup);
 if (expected.replicas !== undefined) {

@@ -48,7 +48,20 @@ export const SKIPPED = {
   stuck: { a: ['file', at(24628)] },
   skipped: { a: ['file', at(24629)] },
 };
-export const ALL = { ...CLUSTERS, ...MACHINES, ...SHARED, ...DATED, ...FROM_ETCD, ...SKIPPED };
+/** Queues, schedules and workers: see `jobs.mjs`. */
+export const JOBS = {
+  'jobs-log': { a: ['file', at(24609)] },
+  jobs: { a: ['file', at(24633)], b: ['sqlite', at(24634)], c: ['level', at(24635)] },
+};
+export const ALL = {
+  ...CLUSTERS,
+  ...MACHINES,
+  ...SHARED,
+  ...DATED,
+  ...FROM_ETCD,
+  ...SKIPPED,
+  ...JOBS,
+};
 export const ADDRESSES = [...Object.values(ALL).flatMap(Object.values), LEARNER, RESTORED].map(
   ([, address]) => address,
 );
@@ -60,8 +73,10 @@ export const limits = {
   maxSessions: 5000,
   historyMs: 86_400_000,
 };
+/** During a recording, a stop has no time to save the state. So its log has to be replayed. */
+export const WITHOUT_SNAPSHOT = process.env.HOLDFAST_COMPAT_RECORD ? { stopTimeoutMs: 4000 } : {};
 /** Snapshots soon, and a tail of the log after them. */
-export const SETTINGS = { snapshotEveryEntries: 150, trailingEntries: 20 };
+export const SETTINGS = { ...WITHOUT_SNAPSHOT, snapshotEveryEntries: 150, trailingEntries: 20 };
 
 export const isKilled = (name) => name.startsWith('killed');
 
@@ -82,7 +97,7 @@ export const peersOf = (founders) =>
   Object.fromEntries(Object.entries(founders).map(([id, [, address]]) => [id, address]));
 
 function start(name, id, directory, how, peers) {
-  const settings = name === 'only-log' ? {} : SETTINGS;
+  const settings = name === 'only-log' ? WITHOUT_SNAPSHOT : SETTINGS;
   const registry = { sessionTtl: '1d' };
   const place = placeOf(name, id, directory, how, peers);
   return Holdfast.start({ ...place, limits, settings, registry });

@@ -5,7 +5,7 @@ import { Holdfast, MemoryLogStore, restoreBackup, saveBackup } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { deepEqual, equal, refused, scratch, until } from '../checks.mjs';
 import { machineReportOf } from '../reports.mjs';
-import { DATED, peersOf, placeOf, stopTogether, withNodes } from './clusters.mjs';
+import { DATED, peersOf, placeOf, stopTogether, WITHOUT_SNAPSHOT, withNodes } from './clusters.mjs';
 import * as credentials from './credentials.mjs';
 import * as plans from './planner.mjs';
 
@@ -19,11 +19,12 @@ const divergedAt = async (node, name) =>
 
 function startNodes(name, directory, planner) {
   const founders = DATED[name];
-  const options = { machines: { planner }, etcd: true, log: () => undefined };
+  const settings = { ...(name === DATED_LOG && WITHOUT_SNAPSHOT), levelDelayMs: 100 };
+  const options = { machines: { planner }, settings, etcd: true, log: () => undefined };
   return Promise.all(
     Object.entries(founders).map(([id, how]) => {
       const place = placeOf(name, id, directory, how, peersOf(founders));
-      return Holdfast.start({ ...place, ...options, settings: { levelDelayMs: 100 } });
+      return Holdfast.start({ ...place, ...options });
     }),
   );
 }

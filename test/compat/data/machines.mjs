@@ -1,7 +1,7 @@
 /** State machines of users, with everything that their logs and snapshots may hold. */
 import { defineStateMachine, Holdfast, ofType, StateMap } from 'holdfast';
 import { until } from '../checks.mjs';
-import { MACHINES, peersOf, placeOf, SETTINGS } from './clusters.mjs';
+import { MACHINES, peersOf, placeOf, SETTINGS, WITHOUT_SNAPSHOT } from './clusters.mjs';
 
 const RAW_VERSION = 3;
 const LONG = 'a value that fills pages '.repeat(40);
@@ -96,7 +96,7 @@ function machineOf(name, version) {
 export async function startMachines(name, directory, version) {
   const machine = machineOf(name, version);
   const founders = MACHINES[name];
-  const settings = { ...(name !== 'machine-log' && SETTINGS), levelDelayMs: 100 };
+  const settings = { ...(name === 'machine-log' ? WITHOUT_SNAPSHOT : SETTINGS), levelDelayMs: 100 };
   const nodes = await Promise.all(
     Object.entries(founders).map(([id, how]) => {
       const place = placeOf(name, id, directory, how, peersOf(founders));

@@ -14,6 +14,7 @@ import {
   DATED,
   FROM_ETCD,
   isKilled,
+  JOBS,
   LEARNER,
   MACHINES,
   RESTORED,
@@ -28,6 +29,7 @@ import {
 import { makeDated } from './dated-clusters.mjs';
 import { fill } from './fill.mjs';
 import { makeFromEtcd } from './from-etcd.mjs';
+import { makeJobs } from './jobs.mjs';
 import { fillMachines, readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
 import { makeReplicas } from './replicas.mjs';
@@ -40,7 +42,7 @@ const WRITES_BEFORE_THE_KILL = 60;
 const [out] = process.argv.slice(2);
 const directory = scratch();
 for (const name of [...Object.keys(ALL), 'replicas']) mkdirSync(join(directory, name));
-const expected = { clusters: {}, machines: {}, shared: {}, dated: {}, fromEtcd: {}, skipped: {} };
+const expected = { clusters: {}, machines: {} };
 const membersOf = (node) => node.members().map(({ id, address, role }) => ({ id, address, role }));
 
 async function makeCluster(name) {
@@ -131,7 +133,9 @@ for (const [part, clusters, make] of [
   ['dated', DATED, makeDated],
   ['fromEtcd', FROM_ETCD, makeFromEtcd],
   ['skipped', SKIPPED, makeSkipped],
+  ['jobs', JOBS, makeJobs],
 ]) {
+  expected[part] = {};
   for (const name of Object.keys(clusters)) {
     await check(name, async () => (expected[part][name] = await make(name, directory)));
   }

@@ -114,6 +114,10 @@ export async function fillPlanner(node) {
     const when = { cron: FAR_CRON, timeZone: 'Europe/Berlin', missed };
     await machine.propose({ type: 'schedule', id: missed, when, command: note });
   }
+  for (const overlap of ['skip', 'wait']) {
+    const [id, when] = [`overlap ${overlap}`, { cron: FAR_CRON, overlap }];
+    await machine.propose({ type: 'schedule', id, when, command: note });
+  }
   await fillDeadLetters(machine);
   await fillEffects(machine);
   const holder = await node.registry.openSession({ ttl: '1d', keepAlive: false });

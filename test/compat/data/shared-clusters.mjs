@@ -4,7 +4,7 @@ import { Holdfast, MemoryLogStore, restoreBackup, saveBackup } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { deepEqual, equal, until } from '../checks.mjs';
 import { fillAccess, loginsGoOn, ownershipGoesOn, readAccess } from './access.mjs';
-import { peersOf, placeOf, SETTINGS, SHARED, stopTogether } from './clusters.mjs';
+import { peersOf, placeOf, SETTINGS, SHARED, stopTogether, WITHOUT_SNAPSHOT } from './clusters.mjs';
 import * as hosted from './hosted.mjs';
 import { readRecords } from './read.mjs';
 
@@ -17,7 +17,7 @@ const needsDropped = (node) => node.status().droppedMachines?.[0]?.isNeeded !== 
 
 async function start(name, directory, machines, version) {
   const founders = SHARED[name];
-  const settings = { ...(name !== FROM_LOG && SETTINGS), levelDelayMs: 100 };
+  const settings = { ...(name === FROM_LOG ? WITHOUT_SNAPSHOT : SETTINGS), levelDelayMs: 100 };
   const options = { machines, settings, etcd: true, limits: { historyMs: 86_400_000 } };
   const nodes = await Promise.all(
     Object.entries(founders).map(([id, how]) =>
