@@ -17,16 +17,21 @@ class LateStore extends SqliteLogStore {
   }
 }
 
-let isCollecting = false;
+let collecting: NodeJS.Timeout | undefined;
 
 /** better-sqlite3 closes a database, and so unlocks it, when its object is collected. */
 export function createCollected(directory: string): SqliteLogStore {
-  if (!isCollecting) {
-    isCollecting = true;
+  if (collecting === undefined) {
     setFlagsFromString('--expose-gc');
-    setInterval(runInNewContext('gc') as () => void, COLLECT_EVERY_MS).unref();
+    collecting = setInterval(runInNewContext('gc') as () => void, COLLECT_EVERY_MS).unref();
   }
   return new LateStore({ path: join(directory, 'log.db') });
+}
+
+/** Later tests of the same process would otherwise spend most of their time on collections. */
+export function stopCollecting(): void {
+  clearInterval(collecting);
+  collecting = undefined;
 }
 
 /** For child processes, which import this module by name. */

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testLogStore } from '../../src/log-store/conformance/index.ts';
-import { createCollected, module } from './collected-stores.ts';
+import { createCollected, module, stopCollecting } from './collected-stores.ts';
 
-test('[LOG-11] the suite keeps the open store referenced while a second open fails', async () => {
+test('[LOG-11] the suite keeps the open store referenced while a second open fails', async (t) => {
+  t.after(stopCollecting);
   const cases = new Map<string, () => Promise<void>>();
   testLogStore({
     test: (name, run) => cases.set(name, run),
