@@ -93,17 +93,6 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** A value of `discover` with nine ports that were just free, below those of `freePorts`. */
-export async function freeRange(): Promise<string> {
-  for (let tries = 0; tries < TRIES; tries++) {
-    const first = FIRST_PORT - 10 * Math.ceil(Math.random() * 800);
-    const servers = await Promise.all(Array.from({ length: 9 }, (_, i) => listening(first + i)));
-    await Promise.all(servers.map((one) => new Promise((done) => one?.close(done) ?? done(0))));
-    if (!servers.includes(undefined)) return `local:${first}-${first + 8}`;
-  }
-  throw new Error('no free range of ports was found');
-}
-
 /** Listens on a port; undefined if it is taken. */
 function listening(port: number): Promise<Server | undefined> {
   const server = createServer();

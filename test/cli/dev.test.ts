@@ -1,7 +1,7 @@
 /** `holdfast dev`: a cluster whose processes start and end with it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
+import { freeRange } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 async function startDev(nodes = 1): Promise<{ dev: RunningCli; port: string }> {

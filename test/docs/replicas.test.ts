@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test, type TestContext } from 'node:test';
-import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
+import { freeRange } from '../support/ports.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 

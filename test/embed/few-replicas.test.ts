@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
 import {
   copyLogStore,
   FileLogStore,
@@ -17,6 +16,7 @@ import {
   type ReplicaOptions,
 } from '../../src/index.ts';
 import { until } from '../support/until.ts';
+import { freeRange } from '../support/ports.ts';
 import { Service } from './support/replicas.ts';
 
 /** Its disposal waits for no successor. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { mock, test } from 'node:test';
+import { after, before, mock, test } from 'node:test';
 import { connect, formatMetrics, Holdfast, MemoryLogStore } from '../../src/index.ts';
 import type { HoldfastNode, RegistryNodeOptions } from '../../src/index.ts';
 import type { QueueDetails, RegistryView, ScheduleDetails } from '../../src/registry/index.ts';
@@ -13,7 +13,9 @@ import { SETTINGS, startCluster } from './support/cluster.ts';
 
 const password = 'a long password';
 const mayReadQueue = (_login: number, name: string): boolean => !name.startsWith('hidden');
-mock.method(process, 'emitWarning', () => undefined);
+// In hooks, since other files may share this process.
+before(() => void mock.method(process, 'emitWarning', () => undefined));
+after(() => mock.restoreAll());
 
 function start(options: Partial<RegistryNodeOptions> = {}): Promise<HoldfastNode> {
   const own = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore(), http: true };

@@ -231,7 +231,7 @@ function assertLines(run: ExampleRun, { lines: expected, omitted }: Expectation)
 for (const [name, expected] of Object.entries(EXAMPLES)) {
   const skip = skipsLong && LONG.has(name);
   test(`the example ${name} ends well and prints what it should`, { skip }, async () => {
-    const run = await runExample([name, ...expected.args], (await freePorts(3))[0]!);
+    const run = await runExample([name, ...expected.args], (await freePorts(3))[0]);
     assert.equal(withoutTimingWarnings(run.errors), '');
     assertLines(run, expected);
     assert.equal(run.code, 0);

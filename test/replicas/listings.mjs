@@ -6,7 +6,6 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freeRange } from '../../dist/jepsen-lite/real/process-cluster.js';
 import { connect } from 'holdfast';
 import { blocksOf } from '../../dist/test/docs/pages.js';
 import { untilWith } from '../../dist/test/support/until.js';
@@ -15,11 +14,11 @@ import { untilWith } from '../../dist/test/support/until.js';
 export const until = untilWith({ withinMs: 120_000, everyMs: 50 });
 
 const WRITE_EVERY_MS = 100;
-const takenRanges = new Set();
 
 /** The service that the manual leaves to its reader. As in Fastify, `close` waits for streams. */
 const SERVICE = `
 import { createServer } from 'node:http';
+import { freeRange } from '../../dist/test/support/ports.js';
 
 const server = createServer((request, response) => {
   if (request.url !== '/events') {
@@ -90,10 +89,7 @@ export class Scenario {
    * `declarations` are further lines of jobs.mjs.
    */
   async writeJobs(declarations = '') {
-    let discover;
-    do discover = await freeRange();
-    while (takenRanges.has(discover));
-    takenRanges.add(discover);
+    const discover = await freeRange();
     const page = 'docs/developers/tutorials/replicas.md';
     this.write(
       'jobs.mjs',

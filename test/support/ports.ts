@@ -12,7 +12,7 @@ const FIRST_PORT = 12_000;
 const BLOCK_PORTS = 32;
 const BLOCKS = 240;
 /** A process gives up its older blocks: their servers listen by now, or have ended. */
-const KEPT_BLOCKS = 3;
+const KEPT_BLOCKS = 5;
 const MAX_TRIES = 1_000;
 
 const claims: Server[] = [];
@@ -63,4 +63,10 @@ export function freePorts(count: number): Promise<number[]> {
 /** Like `freePorts`, in the form `127.0.0.1:PORT`. */
 export async function freeAddresses(count: number): Promise<string[]> {
   return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
+}
+
+/** Resolves to a value of the option `discover` with nine free ports. */
+export async function freeRange(): Promise<string> {
+  const ports = await freePorts(9);
+  return `local:${ports[0]}-${ports.at(-1)}`;
 }

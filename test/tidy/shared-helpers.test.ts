@@ -38,7 +38,7 @@ test('no test polls without a deadline', () => {
 });
 
 test('no test has its own way to find free ports', () => {
-  const declares = /\bfunction \w*free(Port|Address)/i;
+  const declares = /\bfunction \w*free(Port|Address|Range)/i;
   const borrows = /\bfreePorts\b[^;]*from '[./]*(dist\/)?jepsen-lite\//;
   assert.deepEqual(
     [...filesWith(declares), ...filesWith(borrows)],
