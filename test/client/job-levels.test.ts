@@ -1,13 +1,18 @@
 /** A client sends only those requests and fields of jobs that the cluster's level has. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { after, before, test } from 'node:test';
 import type { JobsHost } from '../../src/client/jobs/host.ts';
 import { ClientJobs } from '../../src/client/jobs/jobs.ts';
 import { JOB_REQUESTS } from '../../src/registry/schema/index.ts';
 
 // No release has such requests yet, so two present ones stand for them.
-Object.assign(JOB_REQUESTS.add, { key: 'strictJobRequests' });
-Object.assign(JOB_REQUESTS.retry, { type: 'strictJobRequests' });
+// In hooks, since other files may share this process.
+const released = structuredClone(JOB_REQUESTS);
+before(() => {
+  Object.assign(JOB_REQUESTS.add, { key: 'strictJobRequests' });
+  Object.assign(JOB_REQUESTS.retry, { type: 'strictJobRequests' });
+});
+after(() => void Object.assign(JOB_REQUESTS, released));
 
 /** A client that learns the cluster's level from its first response. */
 function clientAt(level: number) {
