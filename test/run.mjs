@@ -148,6 +148,7 @@ const LONG = [
   'test/jepsen-lite/simulation-memory.test.ts',
   'test/jepsen-lite/simulation-neighbour.test.ts',
   'test/jepsen-lite/simulation-operator.test.ts',
+  'test/jepsen-lite/simulation-promises.test.ts',
   'test/jepsen-lite/simulation-replicas.test.ts',
   'test/jepsen-lite/simulation-rights.test.ts',
   'test/jepsen-lite/simulation-sleep.test.ts',

@@ -9,6 +9,7 @@ import { holdMutants } from './hold-mutants.ts';
 import { jobMutants } from './job-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { pathMutants } from './path-mutants.ts';
 import { queueMutants } from './queue-mutants.ts';
 import { registryMutants } from './registry-mutants.ts';
 import { repeatMutants } from './repeat-mutants.ts';
@@ -16,6 +17,7 @@ import { replicaMutants } from './replica-mutants.ts';
 import { replicationMutants } from './replication-mutants.ts';
 import { rightsMutants } from './rights-mutants.ts';
 import { serviceMutants } from './service-mutants.ts';
+import { ttlMutants } from './ttl-mutants.ts';
 
 const numbered = [
   ...electionMutants,
@@ -23,6 +25,8 @@ const numbered = [
   ...serviceMutants,
   ...callMutants,
   ...repeatMutants,
+  ...pathMutants,
+  ...ttlMutants,
   ...registryMutants,
   ...levelMutants,
   ...clusterMutants,

@@ -1,12 +1,14 @@
 /** Formats a run's coverage counters and settings for the report. */
 import { HOLD_SITUATIONS } from '../checkers/callers/situations.ts';
 import { JOB_SITUATIONS } from '../checkers/queues/situations.ts';
+import { PATH_SITUATIONS } from '../checkers/write-paths.ts';
 import { SITUATIONS } from '../simulation/sometimes.ts';
 
 const SITUATION_TEXTS: Readonly<Record<string, string>> = {
   ...SITUATIONS,
   ...HOLD_SITUATIONS,
   ...JOB_SITUATIONS,
+  ...PATH_SITUATIONS,
 };
 /** The significant digits shown for a setting that is not a whole number. */
 const DIGITS = 4;

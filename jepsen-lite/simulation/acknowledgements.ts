@@ -3,6 +3,7 @@
  * than it was proposed. (The workloads check that the registry deduplicates a client's retries.)
  */
 import type { CallResult, RaftNode } from '../../src/node/index.ts';
+import { LeaseSafety } from './lease-safety.ts';
 import type { Sometimes } from './sometimes.ts';
 import type { Violations } from './violations.ts';
 
@@ -30,15 +31,17 @@ export class Acknowledgements {
    * clock drift is bounded.
    */
   readonly freshReads: Set<string> = new Set(['linearizable']);
+  readonly leases: LeaseSafety;
   /** The last log index known to be committed. */
   lastCommitted: () => number = () => 0;
 
   constructor(violations: Violations, sometimes: Sometimes) {
     this.#violations = violations;
     this.#sometimes = sometimes;
+    this.leases = new LeaseSafety(violations, sometimes);
   }
 
-  /** Wraps the node, so that its proposals and reads are checked from now on. */
+  /** Wraps the node, so that its proposals, reads and renewals are checked from now on. */
   watching(node: RaftNode): RaftNode {
     const propose: RaftNode['propose'] = (command, done, options) => {
       const key = keyOf(command);
@@ -80,7 +83,8 @@ export class Acknowledgements {
         };
         node.readBarrier(consistency, checked, options);
       },
-      leaderQuery: (request, done, options) => node.leaderQuery(request, done, options),
+      leaderQuery: (request, done, options) =>
+        node.leaderQuery(request, this.leases.watching(node.id, request, done), options),
       changeMembership: (change, options) => node.changeMembership(change, options),
       transfer: (to, options) => node.transfer(to, options),
       suspendCampaigns: (reason) => node.suspendCampaigns(reason),

@@ -46,8 +46,11 @@ export interface ConnectionHost {
   readonly lateCommands?: () => LateCommands;
   /** Checks the client's commands and their retries. Absent if they are not checked. */
   readonly retrySafety?: RetrySafety;
-  /** Decides whether a response is lost or duplicated. Absent if every response arrives once. */
-  readonly faultOf?: (response: Response) => ResponseFault | undefined;
+  /**
+   * Decides whether a response is lost or duplicated. `parts` are the commands whose results it
+   * has. Absent if every response arrives once.
+   */
+  readonly faultOf?: (response: Response, parts?: readonly SentPart[]) => ResponseFault | undefined;
   /** The login that the client acts under; undefined if it has a node's full permissions. */
   readonly login?: number | undefined;
   /** Whether the welcome includes the cluster id, which a login's proof needs. */
@@ -181,7 +184,7 @@ export class ClientConnection implements Channel {
     }
     if (this.#closed || this.#toClient === undefined || this.#losesResponses) return;
     const { world, faultOf } = this.#host;
-    const fault = faultOf?.(response);
+    const fault = faultOf?.(response, parts);
     if (fault?.type === 'lost') {
       this.#losesResponses = true;
       world.after(fault.delayMs, () => this.reset('connection reset'));

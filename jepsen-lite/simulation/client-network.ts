@@ -5,6 +5,7 @@ import type { EndpointEvents } from '../../src/client/link/link.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
+import type { Interruption } from '../workloads/holds/programs.ts';
 import { ClientConnection, type ConnectionHost } from './client-connection.ts';
 import {
   linkedRegistry,
@@ -18,13 +19,15 @@ import { LateCommands } from './late-commands.ts';
 import { AFTER_WAKING_MS, Clock, SimulatedProcess } from './process-clock.ts';
 import { randomByTime } from './random.ts';
 import type { ResponseFault } from './response-faults.ts';
-import { RetrySafety } from './retry-safety.ts';
+import { RetrySafety, type SentPart } from './retry-safety.ts';
 
 export interface SimulatedClient {
   readonly incarnation: SimulatedProcess;
   readonly registry: RegistryClient;
   readonly connections: Set<ClientConnection>;
   silentUntilMs: number;
+  /** The fault that waits for a response to hit. */
+  interruption: Exclude<Interruption, { type: 'forwarded' }> | undefined;
   /**
    * The login for the connections that the client opens from now on; undefined for a node's full
    * permissions.
@@ -35,8 +38,15 @@ export interface SimulatedClient {
    * if `asProgram`.
    */
   readonly openTo: (id: string, events: EndpointEvents, asProgram: boolean) => Channel;
-  /** Connects another process on this client's machine, whose network faults it shares. */
-  readonly connect: (process: SimulatedProcess, options: RegistryOptions) => ProcessClient;
+  /**
+   * Connects another process on this client's machine, whose network faults it shares. With `only`
+   * it calls that node, and otherwise it follows the leader.
+   */
+  readonly connect: (
+    process: SimulatedProcess,
+    options: RegistryOptions,
+    only?: string,
+  ) => ProcessClient;
 }
 
 interface ProcessClient extends LinkedRegistry {
@@ -45,6 +55,8 @@ interface ProcessClient extends LinkedRegistry {
 }
 
 type OpenFrom = (address: string, events: EndpointEvents, process?: SimulatedProcess) => Channel;
+
+const SESSION_COMMANDS: ReadonlySet<string> = new Set(['openSession', 'closeSession']);
 
 export class ClientNetwork {
   readonly #cluster: SimulatedCluster;
@@ -100,7 +112,8 @@ export class ClientNetwork {
     this.#sent.set(name, retrySafety);
     const retries = {
       retrySafety,
-      faultOf: (response: Response) => this.#faultOf(response),
+      faultOf: (response: Response, sent?: readonly SentPart[]) =>
+        this.#interrupt(client, response, sent) ?? this.#faultOf(response),
       ...(hasLate && { lateCommands: () => new LateCommands(cluster, again, retrySafety) }),
     };
     const open: OpenFrom = (address, events, process = incarnation) => {
@@ -121,8 +134,9 @@ export class ClientNetwork {
       registry,
       connections,
       silentUntilMs: 0,
+      interruption: undefined,
       login: undefined,
-      connect: (process, own) => this.#connect(process, own, open),
+      connect: (process, own, only) => this.#connect(process, own, open, only),
       openTo: (id, events, asProgram) => {
         const login = asProgram ? undefined : GUEST;
         const { address } = cluster.at(id);
@@ -146,17 +160,43 @@ export class ClientNetwork {
     };
   }
 
-  #connect(incarnation: SimulatedProcess, options: RegistryOptions, from: OpenFrom): ProcessClient {
+  #connect(
+    incarnation: SimulatedProcess,
+    options: RegistryOptions,
+    from: OpenFrom,
+    only?: string,
+  ): ProcessClient {
     const channels: Channel[] = [];
     const open = (address: string, events: EndpointEvents): Channel => {
       channels.push(from(address, events, incarnation));
       return channels.at(-1)!;
     };
-    const link = this.#linkTo([...this.#cluster.initialMembers.keys()]);
+    const link = this.#linkTo(
+      only === undefined ? [...this.#cluster.initialMembers.keys()] : [only],
+    );
     return {
       ...linkedRegistry({ ...link, incarnation, open, options }),
       disconnect: () => channels.forEach((channel) => channel.close()),
     };
+  }
+
+  /** Begins the client's interruption, if that waits for such a response. */
+  #interrupt(
+    client: SimulatedClient,
+    response: Response,
+    sent: readonly SentPart[] | undefined,
+  ): ResponseFault | undefined {
+    const { interruption } = client;
+    if (interruption === undefined || response.type !== 'ok') return undefined;
+    const isLost = interruption.type === 'lost';
+    const isWrite = sent?.some(({ command }) => !SESSION_COMMANDS.has(command.type));
+    if (isLost ? isWrite !== true : sent !== undefined) return undefined;
+    client.interruption = undefined;
+    const untilMs = this.#cluster.world.now + interruption.outageMs;
+    silence(client, Math.max(untilMs, client.silentUntilMs));
+    if (!isLost) return undefined;
+    this.#cluster.sometimes.met('responseLost');
+    return { type: 'lost', delayMs: 0 };
   }
 
   #faultOf(response: Response): ResponseFault | undefined {
@@ -221,11 +261,16 @@ export class ClientNetwork {
   cut(client: number, how: ClientCutFault['how'], untilMs: number): void {
     const target = this.#clients[client];
     if (target === undefined) return;
-    if (how === 'silence') target.silentUntilMs = untilMs;
+    if (how === 'silence') return silence(target, untilMs);
     for (const connection of target.connections) {
-      if (how === 'silence') connection.silence(untilMs);
-      else if (how === 'reset') connection.reset('connection reset');
+      if (how === 'reset') connection.reset('connection reset');
       else connection.damage(how);
     }
   }
+}
+
+/** Delays all traffic of the client's machine until `untilMs`. */
+function silence(client: SimulatedClient, untilMs: number): void {
+  client.silentUntilMs = untilMs;
+  for (const connection of client.connections) connection.silence(untilMs);
 }

@@ -13,6 +13,7 @@ import {
   drawWorkloads,
   MIXED_WORKLOAD,
   NEED_NEWEST,
+  reservedTurnOf,
   type Upgrade,
   type WorkloadShare,
 } from './workload-mix.ts';
@@ -123,7 +124,14 @@ const UPGRADES: readonly (Upgrade | undefined)[] = ['any', 'finished', undefined
 /** The older nodes of this workload run the first release that has state machines. */
 const JOBS = 'machine-jobs';
 /** The workloads that need state machines or permissions, which the first release lacks. */
-const NEED_LATER = ['machine-counters', 'machine-bank', 'machine-timers', JOBS, 'rights'];
+const NEED_LATER = [
+  'machine-counters',
+  'machine-bank',
+  'machine-timers',
+  'machine-paths',
+  JOBS,
+  'rights',
+];
 
 /** The fewest clients of a workload. */
 const FEWEST_CLIENTS = 2;
@@ -159,9 +167,12 @@ function allowsOlder(extras: readonly Extra[], hasAllFaults: boolean): boolean {
 
 /** The cast of a run whose workloads the seed chooses. */
 function drawnCast(seed: number, overrides: RunOverrides, hasAllFaults: boolean): Cast {
-  const extras = overrides.extras ?? (hasAllFaults ? rotatedExtras(seed) : []);
-  const mayBeOlder = allowsOlder(extras, hasAllFaults);
-  const upgrade = mayBeOlder ? UPGRADES[turnOf(seed, 'upgrades', UPGRADES.length)] : undefined;
+  const turn = reservedTurnOf(seed);
+  const omitted = turn?.upgrade ? APART_FROM_FIRST : turn?.hasDrills ? ['founding'] : [];
+  const rotated = hasAllFaults ? rotatedExtras(seed) : [];
+  const extras = overrides.extras ?? rotated.filter((extra) => !omitted.includes(extra));
+  const wanted = turn ? turn.upgrade : UPGRADES[turnOf(seed, 'upgrades', UPGRADES.length)];
+  const upgrade = allowsOlder(extras, hasAllFaults) ? wanted : undefined;
   const most = Math.max(1, Math.floor((overrides.clients ?? Infinity) / FEWEST_CLIENTS));
   const names = drawWorkloads(seed, upgrade).slice(0, most);
   const hasOlder = upgrade !== undefined && !names.some((name) => NEED_NEWEST.includes(name));
@@ -189,7 +200,8 @@ function namedCast(
 export function drawConfiguration(seed: number, overrides: RunOverrides = {}): Configuration {
   const { own, workload } = overrides;
   const dice = new RandomSource(randomFor(seed, 'configuration'));
-  const nodes = overrides.nodes ?? dice.pick([1, 3, 3, 3, 3, 5, 5]);
+  const hasDrills = workload === undefined && reservedTurnOf(seed)?.hasDrills === true;
+  const nodes = overrides.nodes ?? Math.max(dice.pick([1, 3, 3, 3, 3, 5, 5]), hasDrills ? 3 : 1);
   const ofLevels = new RandomSource(randomFor(seed, 'levels'));
   const wantsOlder = ofLevels.chance(WITH_OLDER);
   // Skip a number of each, so that the seeds in users' tests keep their configurations.

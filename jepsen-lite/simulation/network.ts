@@ -143,6 +143,9 @@ export class SimulatedNetwork {
   noiseHits = 0;
   #late: LateMessages<Packet> | undefined = undefined;
 
+  /** For each entry, one connection breaks right after a forwarded write has arrived over it. */
+  readonly breaksAfterForward: Set<object> = new Set();
+
   constructor(world: World, options: NetworkOptions) {
     this.world = world;
     this.options = options;
@@ -382,6 +385,9 @@ export class SimulatedNetwork {
     sent.receivedMs ??= this.world.now;
     observer.delivered(message, bytes);
     session.targetHandlers.message(message, sender);
+    if (message.type !== 'forwardRequest' || message.kind !== 'propose') return;
+    const [breaker] = this.breaksAfterForward;
+    if (breaker !== undefined && this.breaksAfterForward.delete(breaker)) link.lost();
   }
 }
 

@@ -184,8 +184,11 @@ export class ClusterObservers {
         if (this.#cluster.state.applied(id, index, command, result)) {
           this.#cluster.acknowledgements.committed(id, command);
           const { stateMachine, registry } = host.node!.application;
-          const { holds, world } = this.#cluster;
-          if (registry !== undefined) holds.applied(registry, index, command, world.now);
+          const { holds, world, acknowledgements } = this.#cluster;
+          if (registry !== undefined) {
+            holds.applied(registry, index, command, world.now);
+            acknowledgements.leases.applied(command);
+          }
           const isBatch = stateMachine.joinedIn?.(command) !== undefined;
           if (isBatch) this.#cluster.sometimes.met('writesJoined');
         }

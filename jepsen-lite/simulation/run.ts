@@ -134,6 +134,7 @@ class SimulationRun {
     this.#cluster = new SimulatedCluster(seed, configuration, parts);
     this.#cluster.violations.endsAtMs = options.endsAtMs ?? Infinity;
     if (trustsClocks) this.#cluster.acknowledgements.freshReads.add('lease');
+    this.#cluster.acknowledgements.leases.trustsClocks = trustsClocks;
     const pausesHolders = this.#schedule.faults.some(({ type }) => type === 'holderPause');
     const holderPauses = pausesHolders ? new HolderPauses(this.#cluster) : undefined;
     this.#clients = new ClientNetwork(this.#cluster, holderPauses);
@@ -166,6 +167,7 @@ class SimulationRun {
     const { violations } = this.#cluster;
     const { faultsMs } = this.#schedule.configuration;
     this.#recordNodes();
+    this.#programs.areActive = true;
     const hasBootstrapFaults = this.#schedule.configuration.extras?.includes('founding') === true;
     if (hasBootstrapFaults) this.#startAll();
     else await this.#phase('setup', () => this.#setUp());
@@ -178,7 +180,6 @@ class SimulationRun {
         else this.#begin(one);
       }
       this.#injector.begin(this.#schedule.faults);
-      this.#programs.areActive = true;
       await this.#cluster.world.runUntil(this.#cluster.world.now + faultsMs, this.#isOver);
       this.#programs.areActive = false;
       this.#injector.end();

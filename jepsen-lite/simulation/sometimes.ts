@@ -34,6 +34,7 @@ export const SITUATIONS = {
   commandCameAgain: 'a command that had its result arrived once more',
   responseLost: 'a response to a client was lost after the node had done the work',
   writeRepeated: 'a client sent a write again',
+  expiredAfterRenewal: 'a session expired after a confirmed renewal',
   writesJoined: 'writes of one client shared an entry of the log',
   membershipChanged: 'the membership changed',
   leadershipTransferred: 'leadership was transferred',

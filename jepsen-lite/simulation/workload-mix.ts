@@ -37,8 +37,32 @@ export const NEED_NEWEST: readonly string[] = [
 
 /** Workloads that have a cluster to themselves: they replace the registry, or stop nodes. */
 const ALONE = ['commands', 'holds', 'jobs'];
-/** Each of `ALONE` has one run in this many. */
-const ALONE_PERIOD = 18;
+
+/** A seed that is kept for some workloads, so that their situations occur at fixed intervals. */
+export interface ReservedTurn {
+  /** They take part whatever else the seed draws. */
+  readonly workloads: readonly string[];
+  readonly upgrade?: Upgrade;
+  /** Whether its workloads begin with drills, which need several nodes and a calm bootstrap. */
+  readonly hasDrills?: true;
+}
+
+/** Any `TURN_PERIOD` seeds in a row have each of these once. */
+const RESERVED: readonly ReservedTurn[] = [
+  { workloads: ['commands'] },
+  { workloads: ['holds'], hasDrills: true },
+  { workloads: ['jobs'], hasDrills: true },
+  { workloads: ['write-paths', 'machine-paths', 'renewals'], hasDrills: true },
+  // A workload with a state machine makes the upgrade finish.
+  { workloads: ['levels', 'machine-counters'], upgrade: 'finished' },
+];
+const TURN_PERIOD = 18;
+
+export function reservedTurnOf(seed: number): ReservedTurn | undefined {
+  // All blocks have the order of the first. In orders of their own, turns could be 35 seeds apart.
+  const inFirstBlock = seed - TURN_PERIOD * Math.floor((seed - 1) / TURN_PERIOD);
+  return RESERVED[turnOf(inFirstBlock, 'workloads alone', TURN_PERIOD)];
+}
 
 /** A run has at most one workload of each line. */
 const CONFLICTS: readonly (readonly string[])[] = [
@@ -52,13 +76,22 @@ const CONFLICTS: readonly (readonly string[])[] = [
     ['etcd', 'etcd-lock', 'etcd-watch'].map((anonymous) => [closing, anonymous]),
   ),
   // It lowers the limits of all state machines, and restarts a node with its own machine only.
-  ...['machine-counters', 'machine-bank', 'machine-timers'].map((other) => ['machine-jobs', other]),
+  ...['machine-counters', 'machine-bank', 'machine-timers', 'machine-paths'].map((other) => [
+    'machine-jobs',
+    other,
+  ]),
 ];
 
 /** A workload has its turn in one run in this many. */
 const PERIOD = 2;
-/** The periods of workloads whose large states slow down every snapshot of the run. */
-const PERIODS: Readonly<Record<string, number>> = { set: 6, extremes: 12 };
+const PERIODS: Readonly<Record<string, number>> = {
+  // Their large states slow down every snapshot of the run.
+  set: 6,
+  extremes: 12,
+  // Other workloads share most of their code.
+  renewals: 4,
+  'machine-paths': 12,
+};
 /** One run in this many has no workload that needs good clocks, so that clocks may drift apart. */
 const BAD_CLOCKS_PERIOD = 4;
 /** The workload that matters most while the cluster level rises. */
@@ -74,9 +107,9 @@ export type Upgrade = 'any' | 'finished';
  */
 export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[] {
   const hasOlder = upgrade !== undefined;
-  const alone = ALONE[turnOf(seed, 'workloads alone', ALONE_PERIOD)];
-  if (alone !== undefined) return [alone];
-  const hasBadClocks = isDue(seed, 'bad clocks', BAD_CLOCKS_PERIOD);
+  const reserved = reservedTurnOf(seed)?.workloads ?? [];
+  if (reserved.some((name) => ALONE.includes(name))) return reserved;
+  const hasBadClocks = reserved.length === 0 && isDue(seed, 'bad clocks', BAD_CLOCKS_PERIOD);
   const suitable = Object.keys(simulatedWorkloads).filter((name) => {
     const { mustFail, trustsClocks, machines } = simulatedWorkloads[name]!();
     if (mustFail !== undefined || ALONE.includes(name)) return false;
@@ -84,7 +117,7 @@ export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[
     return !(hasBadClocks && trustsClocks === true) && !(hasOlder && NEED_NEWEST.includes(name));
   });
   const shuffled = new RandomSource(randomFor(seed, 'workloads')).shuffled(suitable);
-  const chosen: string[] = [];
+  const chosen = [...reserved];
   // In a conflict the workload with fewer turns wins.
   for (const name of shuffled.toSorted((a, b) => periodOf(b) - periodOf(a))) {
     const isWanted = isDue(seed, `workload ${name}`, periodOf(name));

@@ -8,7 +8,8 @@ import { hasWorker, PROGRAM_KINDS, type ProgramKind } from '../checkers/callers/
 import { BREAK_NOTICED_MS } from '../checkers/callers/rules.ts';
 import { holdSituationsIn } from '../checkers/callers/situations.ts';
 import { LockCaller, type CallerPlan, type LockPlan } from './holds/caller.ts';
-import type { ProgramContext } from './holds/programs.ts';
+import { HoldDrills } from './holds/drills.ts';
+import { STUCK_MS, type ProgramContext } from './holds/programs.ts';
 import { RunningProgram } from './holds/running-program.ts';
 import { writeUnawaited } from './holds/unawaited-writes.ts';
 import { pick } from './random-choice.ts';
@@ -25,8 +26,6 @@ const CALLERS = 2;
 const MAX_REST_MS = 400;
 const MAX_LIFE_MS = 6_000;
 const POLL_MS = 100;
-/** Longer than the time that `stop` gives to a Worker. */
-const STUCK_MS = 9_000;
 /** No session expires with this TTL before the queues are read. */
 const CALM_TTL_MS = 30_000;
 const MAX_CALM_MS = 300;
@@ -43,6 +42,10 @@ export const holdsWorkload: CreateWorkload = () => {
     trustsClocks: true,
     checkers: [holdsChecker],
     situations: holdSituationsIn,
+    setup(given) {
+      const context = given as ProgramContext;
+      return new HoldDrills(context, (kind) => start(context, kind)).run();
+    },
     async run(context) {
       while (!context.stopped()) {
         const running = await start(context as ProgramContext, pick(context, PROGRAM_KINDS));

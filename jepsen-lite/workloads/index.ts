@@ -20,12 +20,14 @@ import { outcomesWorkload } from './outcomes.ts';
 import { ownKeysWorkload } from './own-keys.ts';
 import { readWriteLockWorkload } from './read-write-lock.ts';
 import { etcdWorkload, leaseWorkload, registerWorkload } from './register.ts';
+import { renewalsWorkload } from './renewals.ts';
 import { rightsWorkload } from './rights.ts';
 import { semaphoreWorkload } from './semaphore.ts';
 import { sessionsWorkload } from './sessions.ts';
 import { setWorkload } from './set.ts';
 import { watchWorkload } from './watch.ts';
 import type { CreateWorkload } from './workload.ts';
+import { machinePathsWorkload, writePathsWorkload } from './write-paths.ts';
 
 /**
  * The workloads that run both in simulation and on real processes. `--workload all` runs those
@@ -66,4 +68,7 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   'machine-jobs': machineJobsWorkload,
   holds: holdsWorkload,
   jobs: jobsWorkload,
+  renewals: renewalsWorkload,
+  'write-paths': writePathsWorkload,
+  'machine-paths': machinePathsWorkload,
 };

@@ -8,7 +8,7 @@ import { hasWorker, PROGRAM_KINDS, type ProgramKind } from '../checkers/callers/
 import { queuesChecker } from '../checkers/queues/checker.ts';
 import type { Listed, SecondsRule } from '../checkers/queues/records.ts';
 import { jobSituationsIn } from '../checkers/queues/situations.ts';
-import type { ProgramContext } from './holds/programs.ts';
+import { OWN_TTL_MS, STUCK_MS, type ProgramContext } from './holds/programs.ts';
 import { RunningProgram } from './holds/running-program.ts';
 import { ADDED, JobProgram, type JobData, type SchedulePlan } from './queues/job-program.ts';
 import { pick } from './random-choice.ts';
@@ -28,8 +28,8 @@ const PROGRAMS_PER_RELEASE = 3;
 const MAX_REST_MS = 700;
 const MAX_LIFE_MS = 8_000;
 const POLL_MS = 100;
-/** Longer than the time that `stop` gives to a Worker. */
-const STUCK_MS = 9_000;
+/** A job is repeated within this time after its process was paused. */
+const REPEATED_MS = 4_000;
 const DORMANT_MS = 2_500;
 /** In a healed cluster, the rule of a new program applies after this time. */
 const DEPLOY_MS = 1_000;
@@ -47,6 +47,7 @@ export const jobsWorkload: CreateWorkload = () => {
     trustsClocks: true,
     checkers: [queuesChecker],
     situations: jobSituationsIn,
+    setup: (context) => drill(service, context as Context),
     async run(context) {
       while (!context.stopped()) {
         const program = await service.start(context as Context, pick(context, PROGRAM_KINDS));
@@ -111,6 +112,32 @@ class Service {
   }
 }
 
+/**
+ * Begins each run with a lost session and with unknown outcomes. One program is paused until a
+ * second one has repeated its job. That one is then cut off while it adds a job and ends another.
+ */
+async function drill(service: Service, context: Context): Promise<void> {
+  const waitFor = (holds: () => boolean): Promise<void> =>
+    until(context, () => context.stopped() || holds());
+  await waitFor(() => context.programs.hasNewestLevel());
+  const lingers = async (jobs: JobProgram): Promise<void> => {
+    if (await jobs.addLingering()) await waitFor(() => jobs.endLingering !== undefined);
+  };
+  const paused = await service.start(context, 'client', 0);
+  if (paused === undefined) return;
+  await lingers(paused);
+  paused.running.inject('pause', REPEATED_MS);
+  const cut = await service.start(context, 'client', 0);
+  await context.pause(REPEATED_MS + POLL_MS);
+  paused.running.exit();
+  if (cut === undefined) return;
+  await lingers(cut);
+  const ending = context.pause(POLL_MS).then(() => cut.endLingering?.());
+  const outage = { type: 'lost', outageMs: 2 * OWN_TTL_MS } as const;
+  await Promise.all([context.programs.interrupting(outage, () => cut.addAny()), ending]);
+  cut.running.exit();
+}
+
 /** Lets a program work for a while, and ends it by a stop, a crash, or a fault of its Worker. */
 async function live(jobs: JobProgram): Promise<void> {
   const { running } = jobs;
@@ -170,7 +197,7 @@ async function resume(service: Service, context: Context, dormantMs: number): Pr
 async function linger(jobs: JobProgram): Promise<void> {
   // The backlog may have used up its memory.
   await until(jobs.running.context, () => jobs.addLingering());
-  await until(jobs.running.context, () => jobs.isLingering);
+  await until(jobs.running.context, () => jobs.endLingering !== undefined);
 }
 
 async function stop({ running }: JobProgram): Promise<void> {

@@ -2,14 +2,16 @@
  * Tests features that exist from cluster level 2 on: limits that change at run time, and keys with
  * the names that lock queue entries had at level 1. Below level 2, all of these calls are rejected.
  */
+import type { Session } from '../../src/client/index.ts';
 import { queueKey, type RegistryLimits, type SessionId } from '../../src/registry/index.ts';
 import { lock } from '../checkers/lock.ts';
 import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { sessions } from '../checkers/sessions.ts';
 import { below, pick } from './random-choice.ts';
-import { lockFinish, lockRounds, type LockPlan } from './lock-rounds.ts';
+import { isHeld, lockFinish, lockRounds, readQueue, take, type LockPlan } from './lock-rounds.ts';
 import { readResult, writeResult } from './records.ts';
+import { closeSession, openSession } from './session-use.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const LOCKS = ['levels/0', 'levels/1'];
@@ -23,9 +25,12 @@ const VALUES = 5;
 const MAX_PAUSE_MS = 40;
 /** How many of the keys written last are read again at the end of the run. */
 const KEYS_KEPT = 5;
+/** A lock that is held for a whole run, and the TTL of its session. */
+const LASTING = { key: 'levels/lasting', ttlMs: 3_600_000 };
 
 export const levelsWorkload: CreateWorkload = () => {
   const keys: string[] = [];
+  let lasting: Session | undefined;
   const plan: LockPlan = {
     keys: LOCKS,
     terms: () => ({}),
@@ -46,6 +51,12 @@ export const levelsWorkload: CreateWorkload = () => {
       'limits change on all nodes at once, and keys that look like queue places are ordinary keys',
     trustsClocks: true,
     checkers: [register, revisions, lock, sessions],
+    async setup(context) {
+      // On a shared cluster the level may rise outside of this workload's turn.
+      if (context.sharesCluster !== true) return;
+      lasting = await openSession(context, { keepAlive: false, ttlMs: LASTING.ttlMs });
+      if (lasting !== undefined) await take(context, LASTING.key, lasting, {}, { try: true });
+    },
     run: (context, client) => (client % 2 === 0 ? limitRounds(context) : lockRounds(context, plan)),
     async finish(context) {
       for (const limit of LIMITS) {
@@ -57,6 +68,10 @@ export const levelsWorkload: CreateWorkload = () => {
       await get(context, PLAIN_KEY);
       for (const key of keys.slice(-KEYS_KEPT)) await get(context, key);
       await lockFinish(context, plan);
+      if (lasting === undefined) return;
+      await readQueue(context, LASTING.key);
+      await isHeld(context, LASTING.key, lasting);
+      await closeSession(context, lasting);
     },
   };
 };

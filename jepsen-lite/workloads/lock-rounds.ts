@@ -119,13 +119,17 @@ async function releaseLate(context: WorkloadContext, lock: Lock): Promise<void> 
  * Returns whether the client still believes that it holds the lock, and records that in the
  * history.
  */
-async function isHeld(context: WorkloadContext, key: string, session: Session): Promise<boolean> {
+export async function isHeld(
+  context: WorkloadContext,
+  key: string,
+  session: Session,
+): Promise<boolean> {
   const isBelieved = await isPresumedOpen(context, session);
   context.note(isBelieved ? 'holding' : 'lost', { key, value: { session: session.id } });
   return isBelieved;
 }
 
-async function take(
+export async function take(
   context: WorkloadContext,
   key: string,
   session: Session,
@@ -152,7 +156,7 @@ function throwLockError(error: unknown): never {
   });
 }
 
-async function readQueue(context: WorkloadContext, key: string): Promise<void> {
+export async function readQueue(context: WorkloadContext, key: string): Promise<void> {
   await context.invoke(
     'queue',
     { key },

@@ -13,16 +13,17 @@ export interface SessionChoice {
   /** Whether it is renewed in the background; if not, only by `renew`. */
   readonly keepAlive: boolean;
   readonly trapExits?: boolean;
+  readonly ttlMs?: number;
 }
 
 export async function openSession(
   context: WorkloadContext,
-  { keepAlive, trapExits = false }: SessionChoice,
+  { keepAlive, trapExits = false, ttlMs = TTL_MS }: SessionChoice,
 ): Promise<Session | undefined> {
   return context.invoke(
     'open-session',
-    { value: { ttlMs: TTL_MS, trapExits } },
-    () => context.registry.openSession({ ttl: TTL_MS, keepAlive, trapExits }),
+    { value: { ttlMs, trapExits } },
+    () => context.registry.openSession({ ttl: `${ttlMs}ms`, keepAlive, trapExits }),
     (session) => ({ output: session.id }),
   );
 }

@@ -127,7 +127,7 @@ export interface Workload {
   readonly writes?: number | undefined;
   /** Counts the situations that only this workload reaches; in simulation only. */
   situations?(history: readonly Operation[]): Readonly<Record<string, number>>;
-  /** Called once, before the clients start and before any fault. */
+  /** Called once, before the clients start and before the faults that the seed has drawn. */
   setup?(context: WorkloadContext): Promise<void>;
   /** The calls of each client until `context.stopped()`; `client` counts from 0. */
   run(context: WorkloadContext, client: number): Promise<void>;

@@ -6,6 +6,7 @@ import {
   drawConfiguration,
   lastClient,
   sharesOf,
+  type Configuration,
 } from '../../jepsen-lite/simulation/configuration.ts';
 import { faultsOf } from '../../jepsen-lite/simulation/fault-plan.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
@@ -49,6 +50,27 @@ test('[KIT-770] seeds choose several workloads, and each workload and extra come
   }
   assert.equal(drawConfiguration(1, { workload: 'lock' }).mix, undefined);
   for (const seed of SEEDS) assert.equal(drawConfiguration(seed, { clients: 5 }).clients, 5);
+});
+
+const has = (one: Configuration, ...names: string[]): boolean =>
+  names.every((name) => sharesOf(one).some(({ workload }) => workload === name));
+const drills = (one: Configuration, ...names: string[]): boolean =>
+  has(one, ...names) && one.nodes >= 3 && !one.newestLevels && !one.extras?.includes('founding');
+
+test('[JEPSEN-490] any 18 seeds in a row have each reserved turn, fit for its drills', () => {
+  const drawn = SEEDS.map((seed) => drawConfiguration(seed));
+  const turns: Record<string, (one: Configuration) => boolean> = {
+    commands: (one) => has(one, 'commands'),
+    holds: (one) => drills(one, 'holds'),
+    jobs: (one) => drills(one, 'jobs'),
+    paths: (one) => drills(one, 'write-paths', 'machine-paths', 'renewals'),
+    upgrade: (one) => has(one, 'levels', 'machine-counters') && one.newestLevels !== undefined,
+  };
+  for (let from = 0; from + 18 <= drawn.length; from++) {
+    for (const [name, isTurn] of Object.entries(turns)) {
+      assert.ok(drawn.slice(from, from + 18).some(isTurn), `${name} from seed ${from + 1}`);
+    }
+  }
 });
 
 test('[KIT-770] a fault of a client hits one client of each workload', () => {

@@ -13,7 +13,7 @@ import { MutantRunner } from '../../mutants/runner.ts';
 import { endWith } from '../exit.ts';
 import { Interruption } from '../interruption.ts';
 import { checkPlanting, chosenMutants } from '../mutant-choice.ts';
-import { formatOf } from '../options.ts';
+import { formatOf, numberUpTo } from '../options.ts';
 import { prepareFile, writeText } from '../output-files.ts';
 
 interface MutantFlags {
@@ -21,12 +21,14 @@ interface MutantFlags {
   readonly file?: string;
   readonly budget: string;
   readonly time: string;
+  readonly firstSeed: string;
   readonly shrink: string | boolean;
   readonly table?: string;
   readonly list?: boolean;
 }
 
 const DATE_CHARS = '2026-01-31'.length;
+const MAX_FIRST_SEED = 1_000_000_000;
 
 const EXAMPLES = examples(
   'jepsen-lite mutants --only 1,17,30b',
@@ -42,6 +44,7 @@ export function addMutantsCommand(program: Command): void {
     .option('--file <file>', 'file with your own bugs, as a JSON array')
     .option('--budget <duration>', 'CPU time for finding each bug', '5m')
     .option('--time <duration>', 'how long faults occur in each run, in simulated time', '10s')
+    .option('--first-seed <number>', 'the seed to begin with', '1')
     .option('--shrink <duration>', 'CPU time for shrinking a run that reveals a bug', '30s')
     .option('--no-shrink', 'do not shrink these runs')
     .option('--table <file>', 'write the results as a Markdown page')
@@ -86,7 +89,7 @@ async function runAll(
     budgetMs: durationOption('--budget', flags.budget),
     shrinkMs: typeof flags.shrink === 'string' ? durationOption('--shrink', flags.shrink) : 0,
     faultsMs: durationOption('--time', flags.time),
-    firstSeed: 1,
+    firstSeed: numberUpTo('--first-seed', flags.firstSeed, MAX_FIRST_SEED),
     onRun: ({ id }, seeds) => progress.update(() => `planted bug ${id}, ${seeds} seeds`),
   });
   try {

@@ -1,18 +1,24 @@
 /** Starts the programs of a run. Each node hosts one program at a time. */
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import type { ProgramKind } from '../../checkers/callers/records.ts';
-import type { Program, Programs } from '../../workloads/holds/programs.ts';
+import { onlyKinds } from '../../faults/simulated-groups.ts';
+import type {
+  Interruption,
+  Program,
+  Programs,
+  ProgramSetup,
+} from '../../workloads/holds/programs.ts';
 import type { SimulatedClient } from '../client-network.ts';
 import type { SimulatedCluster } from '../cluster.ts';
 import type { SimulatedNode } from '../node.ts';
 import type { Operator } from '../operator.ts';
 import { RandomSource, randomByTime } from '../random.ts';
-import { SimulatedProgram, type NodeFaults } from './program.ts';
+import { SimulatedProgram, type NodeFaults, type ProgramParts } from './program.ts';
 
 const MAX_RESTART_MS = 200;
 
 export class ProgramLauncher implements NodeFaults {
-  /** Whether the run is in its fault phase. Outside of it, programs leave their nodes alone. */
+  /** True until the run's faults end. After that, programs bring no faults of their own. */
   areActive = false;
   readonly #cluster: SimulatedCluster;
   readonly #operator: Operator;
@@ -31,26 +37,84 @@ export class ProgramLauncher implements NodeFaults {
   /** Returns the calls for one of the run's clients. */
   of(client: SimulatedClient): Programs {
     return {
-      start: (kind) => this.#start(kind, client),
+      start: (kind, setup = {}) => this.#start(kind, client, setup),
+      connect: (setup) => this.#connect(client, setup),
+      hasNewestLevel: () => this.#atNewestLevel().length > 0,
+      interrupting: (interruption, work) => this.#interrupting(client, interruption, work),
       transfer: () => this.transfer(),
     };
   }
 
-  async #start(kind: ProgramKind, client: SimulatedClient): Promise<Program | undefined> {
-    const cluster = this.#cluster;
-    const ready = cluster
+  #atNewestLevel(): SimulatedNode[] {
+    return this.#cluster
       .running()
       .filter((one) => one.isStarted && one.application.levels?.now() === NEWEST_LEVEL);
+  }
+
+  async #start(
+    kind: ProgramKind,
+    client: SimulatedClient,
+    setup: ProgramSetup,
+  ): Promise<Program | undefined> {
+    const ready = this.#atNewestLevel();
+    if (kind === 'client')
+      return ready.length === 0 ? undefined : await this.#connect(client, setup);
     const free = ready.filter(
-      ({ onEnd, incarnation }) => onEnd === undefined && !incarnation.standsStill,
+      ({ id, onEnd, incarnation }) =>
+        onEnd === undefined && !incarnation.standsStill && this.#suits(id, setup),
     );
-    if ((kind === 'client' ? ready : free).length === 0) return undefined;
-    const node = kind === 'client' ? undefined : this.#dice.pick(free);
+    if (free.length === 0) return undefined;
+    return await this.#launch({
+      kind,
+      client,
+      node: this.#dice.pick(free),
+      options: setup.options,
+    });
+  }
+
+  async #connect(client: SimulatedClient, setup: ProgramSetup): Promise<Program | undefined> {
+    const members = [...this.#cluster.initialMembers.keys()].filter((id) => this.#suits(id, setup));
+    if (members.length === 0) return undefined;
+    const only = setup.isPinned === true ? this.#dice.pick(members) : undefined;
+    return await this.#launch({
+      kind: 'client',
+      client,
+      node: undefined,
+      options: setup.options,
+      only,
+    });
+  }
+
+  #suits(id: string, { isOnFollower }: ProgramSetup): boolean {
+    return isOnFollower !== true || id !== this.#cluster.leader()?.id;
+  }
+
+  async #launch(
+    parts: Omit<ProgramParts, 'name' | 'cluster' | 'faults'>,
+  ): Promise<Program | undefined> {
     const name = `${this.#prefix}${++this.#started}`;
-    const program = new SimulatedProgram({ name, kind, cluster, faults: this, client, node });
+    const program = new SimulatedProgram({ ...parts, name, cluster: this.#cluster, faults: this });
     if (await program.start()) return program;
     program.exit();
     return undefined;
+  }
+
+  async #interrupting<T>(
+    client: SimulatedClient,
+    interruption: Interruption,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const { configuration, network } = this.#cluster;
+    const mayCut = onlyKinds(configuration.faultGroups)?.has('clientCut') !== false;
+    if (!this.areActive || !mayCut) return await work();
+    if (interruption.type === 'forwarded') network.breaksAfterForward.add(client);
+    else client.interruption = interruption;
+    try {
+      return await work();
+    } finally {
+      network.breaksAfterForward.delete(client);
+      client.interruption = undefined;
+    }
   }
 
   transfer(): boolean {

@@ -1,7 +1,7 @@
 /** One process of a user: a client, or a program with a node in it. */
 import { unreachable } from '../../../src/base/index.ts';
 import type { NodeBoundClient } from '../../../src/client/connect.ts';
-import type { Jobs, Registry } from '../../../src/client/index.ts';
+import type { Jobs, Registry, RegistryOptions } from '../../../src/client/index.ts';
 import { registrySettings } from '../../../src/client/values/settings.ts';
 import type { NodeLeadership } from '../../../src/embed/leaderships.ts';
 import { hasWorker, type ProgramFault, type ProgramKind } from '../../checkers/callers/records.ts';
@@ -35,6 +35,10 @@ export interface ProgramParts {
   /** The run's client whose network the program uses. Without a node, it also shares its pauses. */
   readonly client: SimulatedClient;
   readonly node: SimulatedNode | undefined;
+  /** Replaces the usual options of its client. */
+  readonly options?: RegistryOptions | undefined;
+  /** The only node that its network client calls. */
+  readonly only?: string | undefined;
 }
 
 export class SimulatedProgram implements Program {
@@ -89,7 +93,7 @@ export class SimulatedProgram implements Program {
   async #host(node: SimulatedNode): Promise<HostedNode | undefined> {
     const { kind, name, cluster, faults } = this.#parts;
     const program = this.#thread;
-    const settings = registrySettings(OPTIONS);
+    const settings = registrySettings(this.#parts.options ?? OPTIONS);
     const connect = (): NodeBoundClient => this.#connect(program);
     const transfer = (): boolean => faults.transfer();
     if (!hasWorker(kind)) {
@@ -135,7 +139,8 @@ export class SimulatedProgram implements Program {
 
   /** Returns a network client with the members that a `ClientNode` uses for locks. */
   #connect(thread: ProgramThread): NodeBoundClient {
-    const { registry, link, disconnect } = this.#parts.client.connect(thread, OPTIONS);
+    const { client: machine, options = OPTIONS, only } = this.#parts;
+    const { registry, link, disconnect } = machine.connect(thread, options, only);
     this.#atEnd.push(disconnect);
     const client: Pick<NodeBoundClient, 'registry' | 'jobs' | 'close' | 'nodeFailed'> = {
       registry,
@@ -192,10 +197,14 @@ export class SimulatedProgram implements Program {
 
   exit(): void {
     const { node, faults } = this.#parts;
+    this.leave();
+    if (node !== undefined) faults.endNode(node);
+  }
+
+  leave(): void {
+    const { node } = this.#parts;
     this.#end();
-    if (node === undefined) return;
-    node.onEnd = node.onLeadership = undefined;
-    faults.endNode(node);
+    if (node !== undefined) node.onEnd = node.onLeadership = undefined;
   }
 
   #end(): void {

@@ -4,6 +4,7 @@ import type { Session, WithLockOptions, WriteOptions } from '../../../src/client
 import type {
   Caller,
   Guarded,
+  GuardedCall,
   HoldCall,
   SessionUse,
   Take,
@@ -22,8 +23,10 @@ export interface LockPlan {
 
 export interface CallerPlan extends LockPlan {
   readonly ttlMs: number;
-  /** A calm caller writes nothing, meets no fault, and ends its holds when the program stops. */
+  /** The random steps of a calm caller have no write and no fault, and end at a stop. */
   readonly isCalm: boolean;
+  /** Its session, and the call that takes the lock. Both are random if this is absent. */
+  readonly first?: { readonly use: SessionUse; readonly call: HoldCall };
 }
 
 interface OpenHold extends Handle {
@@ -42,7 +45,7 @@ const MAX_WORK_MS = 30;
 /** How long a caller works on after a fault, so that another one can take the lock and leave. */
 const AFTER_FAULT_MS = 400;
 /** Longer than the time that `stop` gives to functions. */
-const STUBBORN_MS = 3_500;
+export const STUBBORN_MS = 3_500;
 const END_ATTEMPTS = 3;
 
 export class LockCaller {
@@ -65,14 +68,14 @@ export class LockCaller {
     this.#context = running.context;
     this.#plan = plan;
     this.#id = running.newId();
-    const use = pick(this.#context, ['opened', 'given', 'own'] as const);
+    const use = plan.first?.use ?? pick(this.#context, ['opened', 'given', 'own'] as const);
     this.#use = use === 'own' && running.inOwnSession.has(plan.key) ? 'opened' : use;
   }
 
   /** Takes the lock, runs `work` or else random steps, and ends all holds. */
   async run(work: () => Promise<void> = () => this.#steps()): Promise<void> {
     const { program, inOwnSession } = this.#running;
-    const { key, ttlMs } = this.#plan;
+    const { key, ttlMs, first } = this.#plan;
     const session = this.#use;
     const known = { program: program.name, session, ttlMs: session === 'own' ? 0 : ttlMs };
     this.#running.note('caller', { key, value: { caller: this.#id, ...known } satisfies Caller });
@@ -81,7 +84,7 @@ export class LockCaller {
       this.#given = (await attempt(program.registry.openSession({ ttl: `${ttlMs}ms` })))?.value;
       if (this.#given === undefined) return;
     }
-    await this.#take(this.#choose(FIRST_CALLS[session], session !== 'own'));
+    await this.take(first?.call ?? this.#choose(FIRST_CALLS[session], session !== 'own'));
     if (this.#holds.length > 0) await work();
     while (this.#holds.length > 0) await this.#endOne();
     for (const hold of this.#unended) {
@@ -116,13 +119,13 @@ export class LockCaller {
       if (choice < 0.25) await this.#nest();
       else if (choice < 0.35) await this.#race();
       else if (choice < 0.5 && this.#holds.length > 1) await this.#endOne();
-      else if (choice < 0.9 && !this.#plan.isCalm && !this.#plan.isElection) await this.#write();
+      else if (choice < 0.9 && !this.#plan.isCalm && !this.#plan.isElection) await this.write();
       else await this.#work();
     }
   }
 
   #nest(): Promise<void> {
-    return this.#take(this.#choose(['withLock', 'lock', 'putLock'], true));
+    return this.take(this.#choose(['withLock', 'lock', 'putLock'], true));
   }
 
   /** Takes the lock again while one hold, perhaps the last, ends. */
@@ -164,7 +167,8 @@ export class LockCaller {
     return { ...terms, session: this.#given ?? this.#session };
   }
 
-  async #take(call: HoldCall): Promise<void> {
+  /** Takes the lock, possibly once more. */
+  async take(call: HoldCall): Promise<void> {
     const running = this.#running;
     const { key, delayMs } = this.#plan;
     const omitsDelay = this.#holds.length > 0 && this.#context.random() < 0.5;
@@ -193,15 +197,20 @@ export class LockCaller {
     if (signal !== undefined) running.watch(id, { key, signal, isOfSession: !handle.signal });
   }
 
-  async #endOne(): Promise<void> {
-    const [hold] = this.#holds.splice(below(this.#context, this.#holds.length), 1);
+  #endOne(): Promise<void> {
+    return this.end(below(this.#context, this.#holds.length));
+  }
+
+  /** Ends one of the open holds, counted from the earliest. */
+  async end(position: number): Promise<void> {
+    const [hold] = this.#holds.splice(position, 1);
     this.#running.end(hold!.id, this.#plan.key);
     const ended = await attempt(this.#doubting(hold!.end(this.#context.random())));
     if (ended === undefined) this.#unended.push(hold!);
   }
 
   /** Reads the lock's key, works for a while, and changes the key without a look at the signal. */
-  async #write(): Promise<void> {
+  async write(call?: GuardedCall): Promise<void> {
     const { registry } = this.#running.program;
     const { key } = this.#plan;
     const read = this.#mayWrite ? await attempt(registry.get(key)) : undefined;
@@ -214,7 +223,8 @@ export class LockCaller {
       increment: () => registry.increment(key, 1, options),
       delete: async () => (await registry.delete(key, options))?.version ?? null,
     };
-    const f = pick(this.#context, ['count', 'count', 'count', 'increment', 'delete'] as const);
+    const f =
+      call ?? pick(this.#context, ['count', 'count', 'count', 'increment', 'delete'] as const);
     const value: Guarded = {
       caller: this.#id,
       token: this.#token,

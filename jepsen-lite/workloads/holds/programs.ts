@@ -1,11 +1,13 @@
 /** The programs that a workload starts, stops and breaks. Only a simulation provides them. */
-import type { Jobs, Registry } from '../../../src/client/index.ts';
+import type { Jobs, Registry, RegistryOptions } from '../../../src/client/index.ts';
 import type { NodeLeadership } from '../../../src/embed/leaderships.ts';
 import type { ProgramFault, ProgramKind } from '../../checkers/callers/records.ts';
 import type { WorkloadContext } from '../workload.ts';
 
 /** The TTL of a program's own session. */
 export const OWN_TTL_MS = 1_200;
+/** Longer than the time that `stop` gives to a Worker. */
+export const STUCK_MS = 9_000;
 
 /** A user's process, with a client or a node in it. */
 export interface Program {
@@ -34,6 +36,31 @@ export interface Program {
   inject(fault: ProgramFault, forMs: number): boolean;
   /** Ends the process. While faults occur, its node ends too, and is restarted. */
   exit(): void;
+  /** Ends the process, but leaves its node running for other programs and workloads. */
+  leave(): void;
+}
+
+/** A network fault that begins when a node has a request, so that the request takes effect. */
+export type Interruption =
+  | {
+      /**
+       * `lost`: the client's next response to a write is lost with its connection. `late`: its
+       * next response to a renewal or a read arrives after the outage.
+       */
+      readonly type: 'lost' | 'late';
+      /** How long the client's machine is cut off from then on. */
+      readonly outageMs: number;
+    }
+  /** The connection of a follower breaks right after it has forwarded the next write. */
+  | { readonly type: 'forwarded' };
+
+export interface ProgramSetup {
+  /** Replaces the usual options of the program's client. */
+  readonly options?: RegistryOptions;
+  /** Whether its network client calls only one node. */
+  readonly isPinned?: boolean;
+  /** Whether that node, or the one in the program, has to be a follower now. */
+  readonly isOnFollower?: boolean;
 }
 
 export interface Programs {
@@ -41,7 +68,15 @@ export interface Programs {
    * Starts a program. Resolves to undefined if the cluster is not at the newest level yet, or if
    * the program needs a node and none is free.
    */
-  start(kind: ProgramKind): Promise<Program | undefined>;
+  start(kind: ProgramKind, setup?: ProgramSetup): Promise<Program | undefined>;
+  /** Starts a network client at any cluster level. */
+  connect(setup: ProgramSetup): Promise<Program | undefined>;
+  hasNewestLevel(): boolean;
+  /**
+   * Runs `work`, and lets the interruption wait for a request meanwhile. It is left out once faults
+   * have ended, and in runs without the faults of the group `partition`.
+   */
+  interrupting<T>(interruption: Interruption, work: () => Promise<T>): Promise<T>;
   /** Asks the leader to transfer its leadership. Returns false if that is not possible now. */
   transfer(): boolean;
 }

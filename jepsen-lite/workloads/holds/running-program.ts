@@ -133,9 +133,18 @@ export class RunningProgram {
 
   /** Ends the process. Throws the first error of its tasks. */
   exit(): void {
+    this.#end('exit');
+  }
+
+  /** Like `exit`, but the program's node keeps running. */
+  leave(): void {
+    this.#end('leave');
+  }
+
+  #end(how: 'exit' | 'leave'): void {
     const { program } = this;
     this.context.note('exit', { value: program.name, output: program.failure ?? null });
-    program.exit();
+    program[how]();
     if (this.#errors.length > 0) throw this.#errors[0];
   }
 }

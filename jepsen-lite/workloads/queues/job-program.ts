@@ -57,7 +57,8 @@ export class JobProgram {
   readonly lastDates: Map<string, number> = new Map();
   /** The job that this program runs until its signal aborts, although it is calm. */
   lingersOn: number | undefined = undefined;
-  isLingering = false;
+  /** Lets the handler that lingers return. Undefined until one does. */
+  endLingering: (() => void) | undefined = undefined;
   /** The handlers of a calm program are quick, and only return or throw. */
   readonly #isCalm: boolean;
   #crash!: () => void;
@@ -126,8 +127,10 @@ export class JobProgram {
     const { program, context } = this.running;
     await program.pause(act === 'ignores' ? IGNORING_MS : context.random() * MAX_WORK_MS);
     if (act === 'lingers' && !signal.aborted) {
-      this.isLingering = true;
-      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await new Promise<void>((resolve) => {
+        this.endLingering = resolve;
+        signal.addEventListener('abort', () => resolve());
+      });
     } else if (act === 'pauses') {
       this.running.inject('pause', pick(context, PAUSES_MS));
       await program.pause(1);
