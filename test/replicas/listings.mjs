@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'holdfast';
 import { blocksOf } from '../../dist/test/docs/pages.js';
+import { freeRange } from '../../dist/test/support/ports.js';
 import { untilWith } from '../../dist/test/support/until.js';
 
 /** The limit only ends a run that hangs. */
@@ -18,7 +19,6 @@ const WRITE_EVERY_MS = 100;
 /** The service that the manual leaves to its reader. As in Fastify, `close` waits for streams. */
 const SERVICE = `
 import { createServer } from 'node:http';
-import { freeRange } from '../../dist/test/support/ports.js';
 
 const server = createServer((request, response) => {
   if (request.url !== '/events') {
