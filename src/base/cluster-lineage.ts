@@ -60,8 +60,13 @@ export function replaces(clusterId: string, otherId: string): boolean {
   );
 }
 
-/** Whether an operator has given up `otherId` for this cluster, so that its data may go. */
+/** Whether a survivor of an earlier cluster has begun this one. */
+export function isRecovered(clusterId: string): boolean {
+  return clusterId.split('-')[1] === RECOVERED_SEED;
+}
+
+/** Whether a recovery has given up `otherId` for this cluster, so that its data may go. */
 export function wasRecoveredFrom(clusterId: string, otherId: string): boolean {
   const [parent] = lineageOf(clusterId).ancestors;
-  return clusterId.split('-')[1] === RECOVERED_SEED && parent === FINGERPRINT.exec(otherId)?.[0];
+  return isRecovered(clusterId) && parent === FINGERPRINT.exec(otherId)?.[0];
 }

@@ -13,6 +13,7 @@ export {
   descendsFrom,
   RECOVERED_SEED,
   replaces,
+  isRecovered,
   wasRecoveredFrom,
   formatLineage,
   lineageOf,

@@ -2,8 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descendsFrom, HoldfastError } from '../base/index.ts';
 import type { ConnectOptions } from '../client/index.ts';
-import { openOperatorLink } from '../embed/replica/operator-link.ts';
-import type { OfferResponse, OfferResult, OperatorLink } from '../embed/replica/operator-link.ts';
+import {
+  isOpeningStore,
+  obstacleAmong,
+  openOperatorLink,
+  survivorsOf,
+  type Obstacle,
+  type OfferResponse,
+  type OfferResult,
+  type OperatorLink,
+} from '../embed/replica/operator-link.ts';
 import { usageError } from './exit.ts';
 import { printJson, printLine, type Format } from './output.ts';
 
@@ -73,12 +81,9 @@ async function insist(ask: OperatorLink['ask'], endpoint: string): Promise<Offer
 /** @throws HoldfastError unless the replicas show one cluster that has no leader */
 function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findings {
   const silent = results.flatMap(([at, one]) => ('reason' in one ? `${at} (${one.reason})` : []));
-  const survivors = results
-    .flatMap(([endpoint, one]) => ('id' in one && one.hasCluster ? { ...one, endpoint } : []))
-    .toSorted(
-      ({ node: a }, { node: b }) =>
-        (b?.lastTerm ?? 0) - (a?.lastTerm ?? 0) || (b?.lastIndex ?? 0) - (a?.lastIndex ?? 0),
-    );
+  const survivors = survivorsOf(
+    results.flatMap(([endpoint, one]) => ('id' in one ? { ...one, endpoint } : [])),
+  );
   const clusterId = survivors[0]?.clusterId;
   if (clusterId === undefined) {
     const remedy =
@@ -97,26 +102,23 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
     const text = `${at} is running, and may be serving the cluster. ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
   }
-  for (const one of survivors) {
-    const problem = obstacle(one, clusterId);
-    if (problem === undefined) continue;
-    const text = `${one.id} at ${one.address} ${problem}. Nothing was changed`;
-    throw new HoldfastError('configuration-mismatch', text);
-  }
-  return { clusterId, survivors, silent };
+  const obstacle = obstacleAmong(survivors, clusterId);
+  if (obstacle === undefined) return { clusterId, survivors, silent };
+  const { id, address } = obstacle.replica;
+  const text = `${id} at ${address} ${describe(obstacle, clusterId)}. Nothing was changed`;
+  throw new HoldfastError('configuration-mismatch', text);
 }
 
-function obstacle(replica: OfferResponse, clusterId: string): string | undefined {
-  const { node, placement, startId, known } = replica;
-  if (node?.isLeader === true || placement) return `leads, ${NOT_NEEDED}`;
-  if (startId === undefined) {
-    const old = 'or runs release 0.4.0, which cannot recover';
-    return `is stopping, ${old}: repeat this once it has exited; for 0.4.0, ${BY_BACKUP}`;
-  }
-  if (known[0]) return `follows the leader at ${known[0].address}, ${NOT_NEEDED}`;
-  if (isOpeningStore(replica) || replica.clusterId === '') return 'is starting: repeat the command';
-  if (replica.clusterId === clusterId) return undefined;
-  return `belongs to ${replica.clusterId}, and others to ${clusterId}: use --endpoints to choose`;
+function describe({ type, replica }: Obstacle, clusterId: string): string {
+  const old = 'or runs release 0.4.0, which cannot recover';
+  const choose = 'use --endpoints to choose';
+  return {
+    leads: `leads, ${NOT_NEEDED}`,
+    follows: `follows the leader at ${replica.leader}, ${NOT_NEEDED}`,
+    starting: 'is starting: repeat the command',
+    'other-cluster': `belongs to ${replica.clusterId}, and others to ${clusterId}: ${choose}`,
+    stopping: `is stopping, ${old}: repeat this once it has exited; for 0.4.0, ${BY_BACKUP}`,
+  }[type];
 }
 
 function consequences({ survivors, silent }: Findings): string[] {
@@ -135,11 +137,6 @@ function consequences({ survivors, silent }: Findings): string[] {
       : `a recovery begins with the data of ${id}, and loses acknowledged writes that it lacks`,
     'all sessions and locks end. A holder that is cut off may not notice that until its TTL ends',
   ];
-}
-
-/** A replica that starts or recovers reports a log without voters. A spare reports no log. */
-function isOpeningStore({ node }: OfferResponse): boolean {
-  return node?.voters === 0;
 }
 
 /** Asks one replica to recover, and returns the new cluster's id once that replica leads. */

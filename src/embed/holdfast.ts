@@ -152,6 +152,7 @@ const REPLICA_NAMES = optionNames<ReplicaOptions>({
   zone: true,
   handOver: true,
   ephemeral: true,
+  manualRecovery: true,
   restore: true,
   ...ofAll,
   ...ofRegistry,

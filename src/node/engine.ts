@@ -234,7 +234,7 @@ export class Engine {
   #createAutopilot(stamp: () => number): Autopilot | undefined {
     const { options, raft, peers } = this.context;
     if (options.autopilot === undefined) return undefined;
-    return this.#part(new Autopilot(options, options.autopilot.voters, raft, peers, stamp));
+    return this.#part(new Autopilot(options, options.autopilot, raft, peers, stamp));
   }
 
   #createCapacity(): StateCapacity {

@@ -1,7 +1,7 @@
 /** The cluster to which a replica belongs, and what follows when it meets another one. */
-import { HoldfastError, wasRecoveredFrom } from '../base/index.ts';
-import type { Environment, OutdatedBy } from '../node/index.ts';
-import type { NodePosition, OfferResponse } from '../transport/index.ts';
+import { HoldfastError, isRecovered, wasRecoveredFrom } from '../base/index.ts';
+import type { Environment, NodeId, OutdatedBy } from '../node/index.ts';
+import type { NodePosition, OfferResponse, Voter } from '../transport/index.ts';
 import type { ReplicaSettings } from './contract.ts';
 import type { Search } from './leader-search.ts';
 import type { NodeSlot } from './node-slot.ts';
@@ -75,10 +75,26 @@ export class Affiliation {
   }
 
   position(): NodePosition | undefined {
-    const { role, membership, lastTerm = 0, lastIndex = 0 } = this.#parts.slot.status() ?? {};
     if (!this.hasData) return undefined;
-    const voters = membership?.voters.length ?? 0;
-    return { isLeader: role === 'leader', voters, lastTerm, lastIndex };
+    const status = this.#parts.slot.status();
+    const { role, membership, storeId, lastTerm = 0, lastIndex = 0 } = status ?? {};
+    const { voters = [], outgoing = [], members = {} } = membership ?? {};
+    const position = { isLeader: role === 'leader', voters: voters.length, lastTerm, lastIndex };
+    if (status?.leader !== undefined) return position;
+    const voter = (id: NodeId): Voter => ({ id, ...members[id]! });
+    const sets = [voters, outgoing].filter((set) => set.length > 0);
+    return { ...position, storeId, electorates: sets.map((set) => set.map(voter)) };
+  }
+
+  /** Whether the options allow a bootstrap now. */
+  get mayCreate(): boolean {
+    return (this.#parts.environment.date?.() ?? 0) < this.#parts.settings.createUntil;
+  }
+
+  /** Whether the options accept the loss of all data, and so that of the last writes. */
+  get mayRecover(): boolean {
+    const { isEphemeral, manualRecovery } = this.#parts.settings;
+    return isEphemeral === true && manualRecovery !== true && this.mayCreate;
   }
 
   /**
@@ -94,8 +110,12 @@ export class Affiliation {
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
     if (copy !== undefined) return { type: 'copy', address: copy.address };
-    const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
-    const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
+    const isComplete = neighbors.all().every(({ result }) => result);
+    const isLate = environment.now() >= (this.#surveysUntilMs ?? 0);
+    // Survivors may have recovered the cluster while this replica was down, so it must ask them.
+    const isOver = this.mayRecover
+      ? isComplete && !('reason' in listing.discovered) && listing.discovered.length > 0
+      : (isComplete && listing.hasTried) || isLate;
     if (!isOver) return { type: 'surveying' };
     this.resume();
     return undefined;
@@ -129,17 +149,18 @@ export class Affiliation {
     return false;
   }
 
-  /** Replaces the cluster by a successor that begins with this replica's data. */
-  recover(): void {
+  /**
+   * Replaces the cluster by a successor that begins with this replica's data.
+   * @param why who or what has given the cluster up
+   */
+  recover(why: string): void {
     const { environment, slot } = this.#parts;
-    const clusterId = this.knownId;
-    if (!slot.rewrite({ type: 'recover', clusterId })) return;
+    const { knownId: clusterId, hasData } = this;
+    if (!slot.rewrite({ type: 'recover', clusterId, hasData })) return;
     this.#surveysUntilMs = undefined;
     this.boundId = '';
-    const text =
-      `an operator has abandoned the cluster ${clusterId} (\`holdfast recover --abandon\`): this ` +
-      'replica starts a new one with its own data. Writes that only lost voters had are gone';
-    environment.log('warn', text);
+    const text = `${why}: this replica replaces the cluster ${clusterId} by one with its own data`;
+    environment.log('warn', `${text}. Writes that only lost voters had are gone`);
   }
 
   #relation(response: OfferResponse): Relation {
@@ -184,15 +205,17 @@ export class Affiliation {
   }
 
   /**
-   * Joins a successor. Data are given up only if an operator has abandoned them: the option
-   * `restore` may have been left on by mistake, and they may be newer than its backup.
+   * Joins a successor. Data are given up only for a recovery: the option `restore` may have been
+   * left on by mistake, and they may be newer than its backup. Where recoveries need no person,
+   * several may have passed since this store was last used.
    */
   #yieldTo({ address, clusterId }: OfferResponse): void {
     const { environment, slot, superseded } = this.#parts;
     const own = `this replica's cluster ${this.clusterId}`;
     const text = `the cluster ${clusterId} at ${address} has replaced ${own}`;
-    if (this.hasData && !wasRecoveredFrom(clusterId, this.clusterId))
-      return superseded('wrong-cluster', text);
+    const isGivenUp =
+      wasRecoveredFrom(clusterId, this.clusterId) || (this.mayRecover && isRecovered(clusterId));
+    if (this.hasData && !isGivenUp) return superseded('wrong-cluster', text);
     if (!slot.discard()) return;
     this.#surveysUntilMs = undefined;
     this.boundId = clusterId;

@@ -4,12 +4,13 @@
  * Each replica contacts every address that it knows, and learns the addresses known there. The
  * contacted replica remembers the sender. So if two candidates reach a common replica, the later
  * one learns of the earlier one. Then either a cluster exists already, or only the candidate with
- * the lower address bootstraps. A replica whose option `create` forbids that is no candidate.
+ * the lower address bootstraps. A replica that may not, or cannot, is no candidate.
  */
 import type { OfferResponse } from '../transport/index.ts';
 import type { Discovered } from './listing.ts';
-import { isVacant, responseOf, type Neighbor } from './neighbors.ts';
-import type { ClusterProblem, Wait } from './readiness.ts';
+import { isClosedFor, isVacant, responseOf, type Neighbor } from './neighbors.ts';
+import { outageOf } from './outage.ts';
+import type { ClusterProblem, Silent, Wait } from './readiness.ts';
 
 /**
  * How long nothing must have prevented a bootstrap before a replica starts one, so that replicas
@@ -31,6 +32,8 @@ export interface BootstrapView {
   readonly listsCluster?: (clusterId: string) => boolean;
   /** See `FixedList`. If present, an address at which no process listens has responded. */
   readonly expected?: number | undefined;
+  /** See `ReplicaSettings`. */
+  readonly vacantAfterMs?: number | undefined;
   readonly neighbors: readonly Neighbor[];
   readonly nowMs: number;
 }
@@ -41,7 +44,7 @@ export function bootstrapBlocker(view: BootstrapView): Wait | undefined {
   const responses = view.neighbors.flatMap((one) => responseOf(one) ?? []);
   const members = responses.filter(({ hasCluster }) => hasCluster);
   if (members.length > 0) {
-    const problem = problemOf(view, members);
+    const problem = problemOf(view, members) ?? outageOf(members);
     return { type: 'cluster-exists', problem, members: members.map((one) => one.address), address };
   }
   const gap = silence(view);
@@ -70,23 +73,28 @@ export function evidenceGap(view: BootstrapView): Wait | undefined {
   return undefined;
 }
 
-function silence({ discovered, neighbors, expected, nowMs }: BootstrapView): Wait | undefined {
+function silence(view: BootstrapView): Wait | undefined {
+  const { discovered, neighbors, expected, vacantAfterMs = Infinity, nowMs } = view;
   if ('reason' in discovered) return { type: 'discovery-fails', reason: discovered.reason };
-  const silent = neighbors.flatMap((neighbor) => {
+  const silent = neighbors.flatMap((neighbor): Silent[] => {
     const { address, result, resultAtMs } = neighbor;
-    const isFree = expected !== undefined && isVacant(neighbor);
-    if (result !== undefined && 'reason' in result && !isFree) {
-      return [{ address, reason: result.reason }];
-    }
+    const isFree =
+      expected === undefined ? isClosedFor(neighbor, vacantAfterMs) : isVacant(neighbor);
+    if (result !== undefined && 'reason' in result && !isFree) return [{ address, ...result }];
     return result === undefined || nowMs - resultAtMs > FRESH_MS ? [{ address }] : [];
   });
-  if (silent.length > 0) return { type: 'silent', neighbors: silent };
+  if (silent.length > 0) return { type: 'silent', neighbors: silent, vacantAfterMs };
   return undefined;
 }
 
-function problemOf(view: BootstrapView, members: readonly OfferResponse[]): ClusterProblem {
+function problemOf(
+  view: BootstrapView,
+  members: readonly OfferResponse[],
+): ClusterProblem | undefined {
+  // A replica that is bootstrapping has no cluster id yet.
+  if (members.every(({ clusterId }) => clusterId === '')) return undefined;
   if (members.every(({ clusterId }) => view.listsCluster?.(clusterId) === false)) return 'unlisted';
   if (new Set(members.flatMap(({ clusterId }) => clusterId || [])).size > 1) return 'several';
   const rejects = members.some((one) => one.node?.isLeader === true && one.listsSender === false);
-  return rejects ? 'rejects' : 'leaderless';
+  return rejects ? 'rejects' : undefined;
 }

@@ -19,6 +19,13 @@ export interface ReplicaSettings {
   readonly formerClusterId?: string;
   /** Whether the store is never used again once the replica has lost its address. */
   readonly isEphemeral?: boolean;
+  /** Whether a person must decide before a survivor gives up writes that it may lack. */
+  readonly manualRecovery?: boolean;
+  /**
+   * An address whose port has been closed for this long has no replica, and no store that may
+   * return. Absent: that is never certain.
+   */
+  readonly vacantAfterMs?: number | undefined;
   /** Present if discovery always returns the same addresses. */
   readonly fixedList?: FixedList | undefined;
   readonly versions: Pick<Offer, 'release' | 'newestLevel' | 'holdsLevel' | 'machines' | 'budget'>;
@@ -41,7 +48,7 @@ export type StoreEdit =
   /** Makes this replica the only voter, if it still is one of two. */
   | { readonly type: 'soleVoter' }
   /** Begins a successor of this cluster, with the store's data if it has any. */
-  | { readonly type: 'recover'; readonly clusterId: string };
+  | { readonly type: 'recover'; readonly clusterId: string; readonly hasData: boolean };
 
 export type NodeStart =
   /** Writes a seed to the empty store, and becomes the only voter of a new cluster. */

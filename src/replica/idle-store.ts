@@ -2,7 +2,7 @@ import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, StateMachine } from '../node/index.ts';
 import type { StoreEdit } from './contract.ts';
-import { partnersOf } from './sole-survivor.ts';
+import { partnersOf } from './recovery-rule.ts';
 import { markAsSpare, membershipsOf } from './stored-member.ts';
 
 /** The replica that owns a store. */

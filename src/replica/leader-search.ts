@@ -5,7 +5,7 @@
 import type { Listed, Offer, OfferResponse } from '../transport/index.ts';
 import type { ReplicaHost, ReplicaSettings } from './contract.ts';
 import { DISCOVER_MS, Listing } from './listing.ts';
-import { isVacant, Neighbors, responseOf, type Neighbor } from './neighbors.ts';
+import { isVacant, Neighbors, recordResult, responseOf, type Neighbor } from './neighbors.ts';
 
 /** Without a leader, each address is polled this often, and less often if there are many. */
 const ASK_MS = 250;
@@ -172,7 +172,8 @@ export class Search {
       .toSorted((a, b) => isMember(b) - isMember(a) || waitedMs(b) - waitedMs(a));
     let dials = all.filter((one) => isDialing(one, nowMs)).length;
     for (const neighbor of due) {
-      if (this.#isLocal || responseOf(neighbor) || ++dials <= MAX_DIALS) this.#ask(neighbor);
+      const isCheap = this.#isLocal || responseOf(neighbor) || neighbor.closedSinceMs;
+      if (isCheap || ++dials <= MAX_DIALS) this.#ask(neighbor);
     }
   }
 
@@ -185,14 +186,11 @@ export class Search {
   #ask(neighbor: Neighbor): void {
     if (neighbor.isAsked) return;
     const { address } = neighbor;
-    const sentAtMs = this.#host.environment.now();
     const offer = { ...this.#hooks.offer(), listed: this.#listed(neighbor) };
     neighbor.isAsked = true;
-    neighbor.askedAtMs = sentAtMs;
+    neighbor.askedAtMs = this.#host.environment.now();
     this.#host.send(address, offer, (result) => {
-      neighbor.isAsked = false;
-      neighbor.result = result;
-      neighbor.resultAtMs = sentAtMs;
+      recordResult(neighbor, result);
       if (this.leader === address) this.leader = undefined;
       if ('id' in result) this.#responded(neighbor, offer, result);
       if (this.#isLocal && this.isAlone(-Infinity)) this.#hooks.progressed();

@@ -3,6 +3,8 @@ import type { KnownAddress, OfferResponse, OfferResult } from '../transport/inde
 
 /** How long a silent address is kept after discovery drops it, since it may belong to a member. */
 const FORGET_MS = 30_000;
+/** A process may have come and gone between two offers that are further apart. */
+const MAX_GAP_MS = 5_000;
 const MAX_ADDRESSES = 2_000;
 
 export interface Neighbor {
@@ -18,6 +20,8 @@ export interface Neighbor {
   askedAtMs: number;
   /** When the address last sent an offer. */
   calledAtMs?: number;
+  /** Since when every offer has found the port closed; undefined if the last one did not. */
+  closedSinceMs?: number | undefined;
   /** An offer to this address is in flight. */
   isAsked: boolean;
 }
@@ -30,6 +34,23 @@ export function responseOf({ result }: Neighbor): OfferResponse | undefined {
 export function isVacant({ result, resultAtMs, calledAtMs = -Infinity }: Neighbor): boolean {
   const hasNone = result !== undefined && 'reason' in result && result.isVacant === true;
   return hasNone && calledAtMs < resultAtMs;
+}
+
+/** Records the result of the offer that was sent at `askedAtMs`. */
+export function recordResult(neighbor: Neighbor, result: OfferResult): void {
+  const { askedAtMs, resultAtMs, closedSinceMs = askedAtMs } = neighbor;
+  const goesOn = isVacant(neighbor) && askedAtMs - resultAtMs <= MAX_GAP_MS;
+  const isClosed = 'reason' in result && result.isVacant === true && !result.isRejected;
+  neighbor.isAsked = false;
+  neighbor.result = result;
+  neighbor.resultAtMs = askedAtMs;
+  neighbor.closedSinceMs = isClosed ? (goesOn ? closedSinceMs : askedAtMs) : undefined;
+}
+
+/** Whether no process has listened at the address for this long. */
+export function isClosedFor(neighbor: Neighbor, ms: number): boolean {
+  const { resultAtMs, closedSinceMs = Infinity } = neighbor;
+  return isVacant(neighbor) && resultAtMs - closedSinceMs >= ms;
 }
 
 export class Neighbors {

@@ -45,6 +45,13 @@ export class Notices {
     this.#log('waits', WAITS_AGAIN_MS, 'warn', line);
   }
 
+  /** Reports that a replica which is ready has had no leader for this long. */
+  lacksLeader(reason: string, forMs: number): void {
+    if (forMs < WARN_AFTER_MS) return;
+    const line = `calls have failed for ${seconds(forMs)}: ${reason}. ${KEEPS_TRYING}`;
+    this.#log('lacksLeader', WAITS_AGAIN_MS, 'warn', line);
+  }
+
   handsOver(passedMs: number, forMs: number): void {
     if (passedMs < HAND_OVER_WARN_MS) return;
     const line =

@@ -1,28 +1,49 @@
 /** Whether a replica is ready, or else what it waits for. */
 import { unreachable } from '../base/index.ts';
+import type { OfferFailure } from '../transport/index.ts';
 
 /** Why a replica does not join the cluster that its neighbors have. */
-export type ClusterProblem = 'unlisted' | 'several' | 'rejects' | 'leaderless';
+export type ClusterProblem = 'unlisted' | 'several' | 'rejects';
 
 export type Wait =
   | { readonly type: 'searching' | 'surveying' | 'bootstrapping' | 'recording' | 'may-not-create' }
+  | { readonly type: 'abstains' }
   /** The leader sends its reason as a sentence. */
   | { readonly type: 'placing' | 'discovery-fails'; readonly reason: string }
-  | { readonly type: 'leaderless'; readonly clusterId: string }
+  | { readonly type: 'leaderless'; readonly clusterId: string; readonly outage: Outage }
   | { readonly type: 'restored' | 'copy' | 'unlisted' | 'yields'; readonly address: string }
   | { readonly type: 'same-address'; readonly id: string; readonly address: string }
   | { readonly type: 'too-few'; readonly running: number; readonly expected: number }
-  | { readonly type: 'silent'; readonly neighbors: readonly Silent[] }
+  | {
+      readonly type: 'silent';
+      readonly neighbors: readonly Silent[];
+      readonly vacantAfterMs: number;
+    }
   | ClusterExists;
 
-interface Silent {
+/** Why a replica has no leader, although its cluster exists. */
+export type Outage =
+  | { readonly type: 'led' | 'starting' | 'other-cluster' | 'recovers'; readonly address: string }
+  | { readonly type: 'electing' }
+  | LostMajority;
+
+export interface Silent extends Partial<OfferFailure> {
   readonly address: string;
-  readonly reason?: string;
+}
+
+interface LostMajority {
+  readonly type: 'lost-majority';
+  /** The voters that do not respond; empty if no survivor names them. */
+  readonly missing: readonly string[];
+  /** Whether a survivor goes on by itself once they are gone for good. */
+  readonly isAutomatic: boolean;
+  /** What that survivor still waits for, if it is this replica. */
+  readonly gap?: Wait | undefined;
 }
 
 interface ClusterExists {
   readonly type: 'cluster-exists';
-  readonly problem: ClusterProblem;
+  readonly problem: ClusterProblem | Outage;
   readonly members: readonly string[];
   /** This replica's own address. */
   readonly address: string;
@@ -38,6 +59,9 @@ const MUST_LIST =
 const IF_LOST =
   'If its majority is lost for good, run `holdfast recover`: see "A majority of replicas is ' +
   `lost" in ${RUNBOOK}`;
+const NO_ROLLING_CHANGE =
+  'roll it back, and leave the old replicas running, since they hold the data. The way through ' +
+  `is a backup and the option \`restore\`: see "Change the name, or turn on TLS" in ${RUNBOOK}`;
 
 /** Returns the sentence for logs, probes and `status`. It is empty only for a ready replica. */
 export function waitsFor(wait: Readiness): string {
@@ -62,10 +86,9 @@ export function waitsFor(wait: Readiness): string {
     case 'discovery-fails':
       return `discovery fails: ${wait.reason}`;
     case 'leaderless':
-      return (
-        `no leader of its cluster ${wait.clusterId} responds: a majority of the voters must run. ` +
-        IF_LOST
-      );
+      return describeOutage(wait.outage, `no leader of its cluster ${wait.clusterId} responds`);
+    case 'abstains':
+      return 'it was unable to start a cluster, and waits to see whether another replica has';
     case 'restored':
       return (
         `${wait.address} belongs to a restored cluster, which may have replaced this replica's ` +
@@ -84,10 +107,8 @@ export function waitsFor(wait: Readiness): string {
       return `${wait.id} has this replica's address ${wait.address}, too: give each its own`;
     case 'too-few':
       return `${wait.running} of the ${wait.expected} expected replicas are running`;
-    case 'silent': {
-      const at = wait.neighbors.map((one) => one.address + (one.reason ? ` (${one.reason})` : ''));
-      return `a cluster may exist at ${named(at)}, which must respond before a new one is made`;
-    }
+    case 'silent':
+      return describeSilence(wait.neighbors, wait.vacantAfterMs);
     case 'cluster-exists':
       return describeCluster(wait);
     default:
@@ -98,13 +119,69 @@ export function waitsFor(wait: Readiness): string {
 function describeCluster({ problem, members, address }: ClusterExists): string {
   const at = named(members);
   const exists = `a cluster exists at ${at}, but`;
+  if (typeof problem === 'object')
+    return `${exists} ${describeOutage(problem, 'no leader of it responds')}`;
   const foreign = 'If a cluster belongs to another service, give each service its own clusterName';
   return {
     unlisted: `${exists} discovery lists none of its replicas: check \`discover\`. ${foreign}`,
     several: `replicas at ${at} belong to several clusters: check \`discover\`. ${foreign}`,
     rejects: `${exists} its leader's discovery does not list ${address}. ${MUST_LIST}. ${foreign}`,
-    leaderless: `${exists} no leader of it responds. ${IF_LOST}`,
   }[problem];
+}
+
+function describeOutage(outage: Outage, none: string): string {
+  switch (outage.type) {
+    case 'led':
+      return (
+        `the leader, at ${outage.address}, has not given this replica a role. If ` +
+        'that lasts, check that each can reach and discover the other'
+      );
+    case 'starting':
+      return `${none} yet: the replica at ${outage.address} is loading the cluster's data`;
+    case 'other-cluster':
+      return `${none}, and ${outage.address} belongs to another cluster`;
+    case 'electing':
+      return `${none} yet: a majority of the voters is running, and is electing one`;
+    case 'recovers':
+      return `${none}: the majority is lost, and ${outage.address} is about to recover it`;
+    case 'lost-majority':
+      return `${none}: ${describeLoss(outage)}`;
+    default:
+      return unreachable(outage);
+  }
+}
+
+function describeLoss({ missing, isAutomatic, gap }: LostMajority): string {
+  const waits = missing.length === 0 ? '' : `, and it waits for ${named(missing)}`;
+  const text = `a majority of the voters must run${waits}`;
+  if (!isAutomatic) return `${text}. ${IF_LOST}`;
+  const heals = `${text}. Once they are gone for good, a survivor recovers the cluster by itself`;
+  if (gap === undefined) return heals;
+  if (gap.type !== 'silent') return `${heals}, but ${waitsFor(gap)}`;
+  return `${heals}. These must respond, or leave discovery: ${listOf(gap.neighbors)}`;
+}
+
+function describeSilence(silent: readonly Silent[], vacantAfterMs: number): string {
+  const text = `a cluster may exist at ${listOf(silent)}`;
+  const differs = (option: string): boolean => silent.some((one) => one.differsIn === option);
+  if (differs('clusterName')) {
+    const foreign = 'If that is another service, correct `discover`';
+    const renames = `A rolling deploy cannot change clusterName: ${NO_ROLLING_CHANGE}`;
+    return `${text}. ${foreign}. ${renames}`;
+  }
+  const waits = `${text}, which must respond before a new one is made`;
+  if (differs('tls')) {
+    const changes = 'If this deploy turns TLS on or off, or changes its CA or names';
+    return `${waits}. ${changes}, ${NO_ROLLING_CHANGE}`;
+  }
+  if (!silent.some(({ isVacant }) => isVacant)) return waits;
+  if (vacantAfterMs === Infinity) return `${waits}. Discovery must list only replicas`;
+  const seconds = vacantAfterMs / 1_000;
+  return `${waits}. A port that is closed for ${seconds} s counts as no replica`;
+}
+
+function listOf(silent: readonly Silent[]): string {
+  return named(silent.map((one) => one.address + (one.reason ? ` (${one.reason})` : '')));
 }
 
 function named(texts: readonly string[]): string {

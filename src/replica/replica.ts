@@ -7,14 +7,14 @@ import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
 import { Affiliation, supersededError } from './affiliation.ts';
-import { bootstrapBlocker, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
+import { SETTLE_MS } from './bootstrap-rule.ts';
 import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
+import { Initiative } from './initiative.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
 import { FIRST_PHASE, nextPhase, type HandOver, type Phase, type ReplicaEvent } from './phase.ts';
 import { waitsFor, type Readiness, type Wait } from './readiness.ts';
 import { Search } from './leader-search.ts';
-import { Absence, isSoleSurvivor, partnersOf } from './sole-survivor.ts';
 
 /**
  * The interval between this replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
@@ -34,6 +34,7 @@ const LEFT_TOGETHER_MS = 5_000;
  * response from the leader.
  */
 const FORGET_CLUSTER_MS = 30_000;
+const BY_OPERATOR = 'an operator has run `holdfast recover --abandon`';
 
 export class Replica {
   /**
@@ -52,7 +53,7 @@ export class Replica {
   readonly #search: Search;
   readonly #notices: Notices;
   readonly #cluster: Affiliation;
-  readonly #absence = new Absence();
+  readonly #initiative: Initiative;
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
@@ -60,11 +61,6 @@ export class Replica {
   #placement: Placement | undefined;
   #placedAtMs: number;
   #hadOthersAtMs = -Infinity;
-  /**
-   * The time since which nothing has kept this replica from going on alone, by a bootstrap or as
-   * the survivor of two; Infinity while something does.
-   */
-  #unblockedSinceMs = Infinity;
   #hadLeader = false;
   #cancelTimer: () => void = () => undefined;
 
@@ -79,16 +75,16 @@ export class Replica {
       responded: (response) => this.#responded(response),
       progressed: () => this.#tick(),
     });
+    const { environment } = host;
+    const parts = { settings, environment, slot: this.#slot, search: this.#search };
     this.#cluster = new Affiliation({
-      settings,
-      environment: host.environment,
-      slot: this.#slot,
-      search: this.#search,
+      ...parts,
       notices: this.#notices,
       superseded: (by, reason) => {
         this.#end(supersededError(by, reason), true, { type: 'outdated', by });
       },
     });
+    this.#initiative = new Initiative({ ...parts, cluster: this.#cluster });
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
     });
@@ -134,31 +130,36 @@ export class Replica {
 
   /** Responds to the offer of another replica, or of the command `recover`. */
   respond(offer: Offer): OfferResponse {
-    const { id, address } = this.#settings;
-    const { knownId: clusterId, hasCluster, startId } = this.#cluster;
-    // A leaving replica must not recover: it would end after the others have given up their data.
-    const isLeaving = this.#phase.handOver !== undefined;
-    const isEnding = this.#hasEnded || (offer.abandon !== undefined && isLeaving);
-    const own = { id, address, hasCluster, clusterId, ...(isEnding ? {} : { startId }) };
-    const response = { ...own, node: this.#cluster.position(), known: [] };
+    const response = this.#describe();
+    const { id, clusterId, hasCluster, leader } = response;
     if (offer.abandon !== undefined) {
+      // A leaving replica must not recover: it would end after the others gave up their data.
+      const known = leader === undefined ? [] : [{ address: leader, silentMs: 0 }];
+      if (this.#phase.handOver !== undefined) return { ...response, known, startId: undefined };
       const isAsked = offer.abandon !== '' && offer.abandon === clusterId;
-      const leader = this.leaderAddress;
-      if (leader !== undefined) return { ...response, known: [{ address: leader, silentMs: 0 }] };
-      if (isAsked && !isEnding) this.#cluster.recover();
-      return response;
+      if (isAsked && leader === undefined && !this.#hasEnded) this.#cluster.recover(BY_OPERATOR);
+      return { ...response, known };
     }
+    this.#initiative.responded();
     if (!hasCluster) {
       const nowMs = this.#host.environment.now();
       const { neighbors } = this.#search;
       neighbors.called(offer.address, nowMs);
-      return { ...response, mayCreate: this.#mayCreate, known: neighbors.known(nowMs) };
+      return { ...response, known: neighbors.known(nowMs) };
     }
     if (offer.id === id) return response;
     if (offer.clusterId !== '' && offer.clusterId !== clusterId) {
       return { ...response, listsSender: this.#search.listsSender(offer) };
     }
     return { ...response, ...this.#admit(offer) };
+  }
+
+  #describe(): OfferResponse {
+    const { id, address } = this.#settings;
+    const { knownId: clusterId, hasCluster, startId } = this.#cluster;
+    const own = { id, address, hasCluster, clusterId, ...(this.#hasEnded ? {} : { startId }) };
+    const node = this.#cluster.position();
+    return { ...own, ...this.#initiative.intent(), node, leader: this.leaderAddress, known: [] };
   }
 
   /**
@@ -222,10 +223,6 @@ export class Replica {
 
   get #hasEnded(): boolean {
     return this.#phase.type === 'ended';
-  }
-
-  get #mayCreate(): boolean {
-    return (this.#host.environment.date?.() ?? 0) < this.#settings.createUntil;
   }
 
   /** Whether it is certain that no other replica runs, so that none is worth waiting for. */
@@ -294,12 +291,13 @@ export class Replica {
     }
     const survey = this.#cluster.isSurveying ? this.#cluster.survey() : undefined;
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
-    this.#absence.tick(nowMs, hasLeader);
-    if (hasLeader) this.#unblockedSinceMs = Infinity;
-    else if (this.#cluster.hasCluster) this.#continueIfSoleSurvivor();
+    this.#initiative.tick(hasLeader);
+    const wait = hasLeader ? undefined : (survey ?? this.#actWithoutLeader());
     const phase = this.#phase;
+    if (wait !== undefined && phase.type === 'ready')
+      this.#notices.lacksLeader(waitsFor(wait), nowMs - this.#placedAtMs);
     if (phase.type === 'leaving') this.#endIfDue(phase.handOver);
-    else if (phase.type === 'waiting') this.#wait(hasLeader, survey);
+    else if (phase.type === 'waiting') this.#wait(wait);
     else if (phase.type === 'ready' && !this.#cluster.isSurveying)
       this.#slot.remember(this.clusterId);
     this.#hadLeader = hasLeader;
@@ -326,6 +324,7 @@ export class Replica {
       // this host learns that a cluster exists.
       const isRemoved = removedAt > 0 && (!this.#slot.hasData || this.#slot.endsBy(removedAt));
       if (isRemoved && type === 'leaving') this.#end(undefined, true);
+      else if (placement.keepsVote === true && type === 'leaving') this.#end(undefined);
       return;
     }
     if (lacks !== '') {
@@ -364,74 +363,30 @@ export class Replica {
     return ready === true && result !== undefined && 'reason' in result && result.isRejected;
   }
 
-  /** @param survey what the replica waits for before it resumes on its store */
-  #wait(hasLeader: boolean, survey: Wait | undefined): void {
+  /** @param wait what the replica waits for; undefined if it has a leader */
+  #wait(wait: Wait | undefined): void {
     const nowMs = this.#host.environment.now();
-    const { hasCluster, boundId, hasData, knownId } = this.#cluster;
+    const { boundId, hasData } = this.#cluster;
     const { role, ready } = this.#slot.status() ?? {};
     const leadsAlone = role === 'leader' && ready === true && this.#isAlone(this.#startedAtMs);
     if (leadsAlone || this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
-    if (!hasLeader && !hasCluster) this.#bootstrapIfAlone();
-    else if (!hasLeader) {
-      this.#report(survey ?? { type: 'leaderless', clusterId: knownId });
+    if (wait !== undefined) {
+      this.#report(wait);
       const isForgotten = boundId === '' && nowMs - this.#placedAtMs > FORGET_CLUSTER_MS;
       if (isForgotten && !hasData) this.#slot.drop(0);
     }
     this.#notices.waits(waitsFor(this.#phase.readiness), nowMs - this.#startedAtMs);
   }
 
-  #view(): BootstrapView {
-    const { id, address, fixedList } = this.#settings;
-    const search = this.#search;
-    return {
-      id,
-      address,
-      mayCreate: this.#mayCreate,
-      discovered: search.listing.discovered,
-      listsCluster: (clusterId) => search.listsCluster(clusterId),
-      expected: fixedList?.expected,
-      neighbors: search.neighbors.all(),
-      nowMs: this.#host.environment.now(),
-    };
-  }
-
-  /** Returns whether nothing has kept this replica from going on alone for `forMs`. */
-  #isUnblocked(isBlocked: boolean, forMs: number): boolean {
-    const nowMs = this.#host.environment.now();
-    this.#unblockedSinceMs = isBlocked ? Infinity : Math.min(this.#unblockedSinceMs, nowMs);
-    if (nowMs - this.#unblockedSinceMs < forMs) return false;
-    this.#unblockedSinceMs = Infinity;
-    return true;
-  }
-
-  #bootstrapIfAlone(): void {
-    const view = this.#view();
-    const blocker = bootstrapBlocker(view);
+  /** Bootstraps or recovers the cluster if that is due. Returns what the replica waits for. */
+  #actWithoutLeader(): Wait | undefined {
+    const { type, handOver } = this.#phase;
+    if (this.#cluster.hasCluster) return this.#initiative.recoverIfDue(this.#describe(), !handOver);
+    if (type !== 'waiting') return undefined;
     this.#placement = undefined;
-    this.#report(blocker ?? { type: 'bootstrapping' });
-    // On one machine each replica listens before it asks all others, so one of any two sees the
-    // other at once.
-    const isCertain = view.expected !== undefined || this.#isAlone(-Infinity);
-    if (!this.#isUnblocked(blocker !== undefined, isCertain ? 0 : SETTLE_MS)) return;
-    this.#placedAtMs = view.nowMs;
-    this.#slot.start({ type: 'bootstrap' });
-  }
-
-  #continueIfSoleSurvivor(): void {
-    const { id, isEphemeral = false } = this.#settings;
-    const { membership, storeId = '', term = 0 } = this.#slot.status() ?? {};
-    const isSound = !this.#absence.isInDoubt && this.#slot.raft?.hasStoreFailed !== true;
-    const mayContinue = isEphemeral && isSound && membership;
-    const partners = mayContinue ? partnersOf(membership, id as NodeId, storeId) : [];
-    const isGone = (address: string): boolean => this.#search.listing.isGone(address);
-    const own = { clusterId: this.clusterId, term, isGone };
-    const lostId = partners.find((one) => isSoleSurvivor({ ...this.#view(), ...own, lostId: one }));
-    if (!this.#isUnblocked(lostId === undefined, SETTLE_MS)) return;
-    if (!this.#slot.rewrite({ type: 'soleVoter' })) return;
-    const text =
-      `the other voter, ${lostId}, is gone for good: discovery no longer finds it. This replica ` +
-      'has all its writes, and continues as the only voter. Start another replica for redundancy';
-    this.#host.environment.log('warn', text);
+    const wait = this.#initiative.bootstrapIfDue(this.#isAlone(-Infinity));
+    if (this.#cluster.hasCluster) this.#placedAtMs = this.#host.environment.now();
+    return wait;
   }
 
   #endIfDue({ sinceMs, forMs }: HandOver): void {

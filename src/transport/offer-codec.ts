@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { MalformedBytesError, oneLine, REPLICA_ROLES, REPLICA_STATES } from '../base/index.ts';
 import { hostOf, MAX_REASON_CHARS } from '../wire/index.ts';
-import type { Offer, OfferResponse } from './offer.ts';
+import { STANCES, type Offer, type OfferResponse } from './offer.ts';
 
 const MAX_NAME_CHARS = 255;
 
@@ -60,14 +60,24 @@ const responseSchema = z.object({
       lacks: reason,
       lacksMemory: z.boolean().optional(),
       wantedVoters: z.int().positive(),
+      keepsVote: z.boolean().optional(),
     })
     .optional(),
   startId: name.optional(),
   listsSender: z.boolean().optional(),
   mayCreate: z.boolean().optional(),
   node: z
-    .object({ isLeader: z.boolean(), voters: count, lastTerm: count, lastIndex: count })
+    .object({
+      isLeader: z.boolean(),
+      voters: count,
+      lastTerm: count,
+      lastIndex: count,
+      storeId: name.optional(),
+      electorates: z.array(z.array(z.object({ id, address, storeId: name }))).optional(),
+    })
     .optional(),
+  leader: address.optional(),
+  stance: z.enum(STANCES).catch('manual').optional(),
 });
 
 export function encodeOfferMessage(message: Offer | OfferResponse): Uint8Array {

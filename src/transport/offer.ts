@@ -60,6 +60,8 @@ export interface Placement {
   /** Whether it lacks memory, and not a level or a machine version. */
   readonly lacksMemory?: boolean | undefined;
   readonly wantedVoters: number;
+  /** Whether the replica, which is leaving, may end now although it stays a voter. */
+  readonly keepsVote?: boolean | undefined;
 }
 
 /** An address at which a replica may run. */
@@ -77,7 +79,27 @@ export interface NodePosition {
   /** The term and the index of its last log entry. */
   readonly lastTerm: number;
   readonly lastIndex: number;
+  /** The id of its store. Release 0.5.0 sends neither this nor `electorates`. */
+  readonly storeId?: string | undefined;
+  /** The sets of voters, of each of which an election needs a majority. Absent on a leader. */
+  readonly electorates?: readonly (readonly Voter[])[] | undefined;
 }
+
+export interface Voter {
+  readonly id: string;
+  readonly address: string;
+  readonly storeId: string;
+}
+
+/**
+ * What a replica does if its cluster has lost the majority for good.
+ * - `continues`: it has every committed entry, and goes on as the only voter.
+ * - `recovers`: if it has the newest log, it begins a successor of the cluster.
+ * - `abstains`: something keeps it from either, so the others must not wait for it.
+ * - `manual`: its options leave the decision to a person.
+ */
+export const STANCES = ['continues', 'recovers', 'abstains', 'manual'] as const;
+export type Stance = (typeof STANCES)[number];
 
 /** Release 0.4.0 sends none of the fields after `placement`. */
 export interface OfferResponse {
@@ -100,10 +122,13 @@ export interface OfferResponse {
   readonly startId?: string | undefined;
   /** Whether the responder's discovery has listed the sender since the sender's start. */
   readonly listsSender?: boolean | undefined;
-  /** Whether the responder's option `create` allows a bootstrap. */
+  /** Whether the responder would bootstrap: `create` allows it, and it does not abstain. */
   readonly mayCreate?: boolean | undefined;
   /** Absent if the responder has no data. */
   readonly node?: NodePosition | undefined;
+  /** The address of the leader that the responder knows. Release 0.5.0 sends neither of these. */
+  readonly leader?: string | undefined;
+  readonly stance?: Stance | undefined;
 }
 
 /** Why an offer got no response. */
@@ -115,6 +140,8 @@ export interface OfferFailure {
   readonly isRejected: boolean;
   /** Whether no process listens at the address, or one with another `clusterName`. */
   readonly isVacant?: boolean;
+  /** The option in which the process at the address differs, or in the case of `tls` may differ. */
+  readonly differsIn?: 'clusterName' | 'tls' | undefined;
 }
 
 export type OfferResult = OfferResponse | OfferFailure;

@@ -147,7 +147,7 @@ cases.set(
 cases.set(
   '[REPLICA-5] [REPLICA-6] a lost majority blocks, and a new cluster has higher tokens',
   async () => {
-    await using service = new Service();
+    await using service = new Service({ manualRecovery: true });
     const [first, ...others] = await service.startMany(3);
     const { token } = await first!.registry.lock('l');
     const term = await termOf(service.leader!);
@@ -228,7 +228,10 @@ cases.set(
   '[REPLICA-8] a version waits for the spares, and older code is rejected then',
   async () => {
     const [v1, v2] = [1, 2].map((version) => ({ machines: { counter: counter(version) } }));
-    await using service = new Service({ voters: 1, settings: { levelDelayMs: 300 } });
+    await using service = new Service({
+      voters: 1,
+      settings: { levelDelayMs: 300, voteDelayMs: 1 },
+    });
     const old = await service.startMany(3, () => v1!);
     const [spare] = service.withRole('spare');
     await service.startMany(2, () => v2!);
@@ -338,7 +341,7 @@ cases.set(
       store: new FileLogStore({ path: join(directory, `${name}`) }),
     });
     try {
-      await using service = new Service({ voters: 1 });
+      await using service = new Service({ voters: 1, settings: { voteDelayMs: 1 } });
       const isTaken = (name: number) =>
         assert.rejects(service.start({ ...own(name), signal: AbortSignal.timeout(3_000) }), {
           code: 'data-in-use',

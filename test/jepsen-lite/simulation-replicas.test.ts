@@ -20,6 +20,8 @@ const PLAIN: Partial<Scenario> = {
   omitted: 0,
   fillMs: 0,
   neighborSize: 0,
+  isInMemory: false,
+  manualRecovery: true,
 };
 
 async function passes(seed: number, scenario: Partial<Scenario> = {}): Promise<ReplicaRunResult> {

@@ -6,6 +6,8 @@ import { plan, type Candidate } from '../../src/node/autopilot/plan.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 
 const HOUR = 3_600_000;
+const EPHEMERAL = { voters: 3, isEphemeral: true, voteDelayMs: 60_000 };
+const PERSISTENT = { ...EPHEMERAL, isEphemeral: false };
 
 /** Voters begin with v, standbys with s, and the others are spares. */
 function replica(id: string, more: Partial<Candidate> = {}): Candidate {
@@ -18,7 +20,7 @@ function replica(id: string, more: Partial<Candidate> = {}): Candidate {
 /** Voters, standbys and pending replicas. */
 function planned(...replicas: (string | Candidate)[]): string {
   const all = replicas.map((one) => (typeof one === 'string' ? replica(one) : one));
-  const { voters, standbys, pending } = plan(all, 3);
+  const { voters, standbys, pending } = plan(all, PERSISTENT);
   return [voters, standbys, pending].map((ids) => ids.toSorted().join()).join(' | ');
 }
 
@@ -44,7 +46,10 @@ test('[REPLICA-2] there are voters, one standby, and spares', () => {
 
 test('[REPLICA-3] two replicas of a deploy hold the data before it goes on', () => {
   const old = ['v1', 'v2', 'v3', 's1'];
-  assert.equal(planned(...old, fresh('p1'), fresh('p2'), fresh('p3')), 'v1,v2,v3 | p1,p2 | p1,p2');
+  assert.equal(
+    planned(...old, fresh('p1'), fresh('p2'), fresh('p3')),
+    'v1,v2,v3 | p1,p2,s1 | p1,p2',
+  );
   const first = replica('s2', { uptimeMs: 9_000, readyMs: 8_000 });
   assert.equal(planned('v1', 'v2', 'v3', first, fresh('p1')), 'v1,v2,v3 | p1,s2 | p1');
   assert.equal(
@@ -90,7 +95,8 @@ test('[REPLICA-13] no plan loses the majority, and each comes to rest', () => {
   const property = fc.property(
     fc.array(one, { maxLength: 10 }),
     fc.constantFrom(1, 3, 5),
-    (given, seats) => {
+    fc.boolean(),
+    (given, seats, isEphemeral) => {
       let replicas = given.map((more, i) => {
         const isFilled = more.isFilled && more.role !== 'spare' && responds(more);
         return replica(`r${i}`, {
@@ -100,7 +106,7 @@ test('[REPLICA-13] no plan loses the majority, and each comes to rest', () => {
         });
       });
       for (let step = 0; step < 6; step++) {
-        const { voters, standbys } = plan(replicas, seats);
+        const { voters, standbys } = plan(replicas, { ...EPHEMERAL, voters: seats, isEphemeral });
         const roleOf = (id: NodeId) =>
           voters.includes(id) ? 'voter' : standbys.includes(id) ? 'standby' : 'spare';
         const next = replicas.filter(({ id }) => voters.includes(id));
@@ -139,6 +145,6 @@ test('[REPLICA-75] a running node with fixed peers is neither demoted nor remove
 
 test('[REPLICA-13] a dead third voter goes only if the other two can heal', () => {
   const three = [replica('v1'), replica('v2'), replica('v3', { state: 'dead' })];
-  assert.deepEqual(plan(three, 3, true).voters, ['v1', 'v2']);
-  assert.deepEqual(plan(three, 3, false).voters, ['v1', 'v2', 'v3']);
+  assert.deepEqual(plan(three, EPHEMERAL).voters, ['v1', 'v2']);
+  assert.deepEqual(plan(three, PERSISTENT).voters, ['v1', 'v2', 'v3']);
 });

@@ -89,7 +89,12 @@ test('[REPLICA-120] each event leads from each phase to the expected one', () =>
 
 test('[REPLICA-120] each wait has a sentence of its own, and only readiness has none', () => {
   const fields = { reason: 'r', clusterId: 'c', address: 'a:1', id: 'i', running: 1, expected: 2 };
-  const lists = { neighbors: [{ address: 'b:1' }], members: ['b:1'], problem: 'several' };
+  const lists = {
+    neighbors: [{ address: 'b:1' }],
+    members: ['b:1'],
+    problem: 'several',
+    outage: { type: 'electing' },
+  };
   const types: Record<Wait['type'], 0> = {
     searching: 0,
     surveying: 0,
@@ -99,6 +104,7 @@ test('[REPLICA-120] each wait has a sentence of its own, and only readiness has 
     placing: 0,
     'discovery-fails': 0,
     leaderless: 0,
+    abstains: 0,
     restored: 0,
     copy: 0,
     unlisted: 0,

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Membership, NodeId } from '../../src/raft/index.ts';
-import { Absence, partnersOf } from '../../src/replica/sole-survivor.ts';
+import { Absence } from '../../src/replica/doubts.ts';
+import { partnersOf } from '../../src/replica/recovery-rule.ts';
 
 /** Each letter is a node, and `s` is the survivor. */
 function partners(voters: string, outgoing = '', storeId = 'own'): string {

@@ -103,7 +103,12 @@ const TABLE = {
   ephemeral: {
     rule: 'yesOrNo',
     flag: '--ephemeral',
-    help: 'stores are deleted with their replicas, so the survivor of two continues alone',
+    help: 'stores are deleted with their replicas, so a survivor recovers a lost majority',
+  },
+  'manual-recovery': {
+    rule: 'yesOrNo',
+    flag: '--manual-recovery',
+    help: 'leave a recovery that may lose writes to `holdfast recover`, even with --ephemeral',
   },
   restore: {
     rule: 'text',

@@ -83,7 +83,15 @@ export function checkConfig(
   throw usageError(faults.join('; '));
 }
 
-const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'ephemeral', 'restore'] as const;
+const OF_REPLICAS = [
+  'create',
+  'voters',
+  'zone',
+  'hand-over',
+  'ephemeral',
+  'manual-recovery',
+  'restore',
+] as const;
 const CREATE_ADVICE =
   '. Its value says whether nodes that find no cluster may bootstrap one: true, false, or a ' +
   'date until which they may. With true, a service that has lost all its data starts empty. For ' +

@@ -5,12 +5,13 @@ import { NodeLogger, systemEnvironment } from '../../node/index.ts';
 import { OfferClient, type OfferResult } from '../../transport/index.ts';
 import { readTls } from '../../wire/index.ts';
 
+export { isOpeningStore, obstacleAmong, survivorsOf, type Obstacle } from '../../replica/index.ts';
 export type { OfferResponse, OfferResult } from '../../transport/index.ts';
 
 export interface OperatorLink {
   /**
-   * Asks a replica for its state, in which `known` holds only its leader. With `abandon`, a replica
-   * that has no leader also recovers that cluster.
+   * Asks a replica for its state. With `abandon`, a replica that has no leader also recovers that
+   * cluster.
    */
   readonly ask: (endpoint: string, abandon?: string) => Promise<OfferResult>;
   readonly close: () => void;
@@ -37,7 +38,15 @@ export function openOperatorLink(clusterName: string, given: ConnectOptions['tls
   const offers = new OfferClient({ clusterName, tls, environment });
   return {
     ask: (endpoint, abandon = '') =>
-      new Promise((resolve) => offers.send(endpoint, { ...OPERATOR, abandon }, resolve)),
+      new Promise((resolve) => {
+        offers.send(endpoint, { ...OPERATOR, abandon }, (result) => resolve(withLeader(result)));
+      }),
     close: () => offers.close(),
   };
+}
+
+/** Release 0.5.0 names its leader to this command in `known`. 0.4.0 lists the members there. */
+function withLeader(result: OfferResult): OfferResult {
+  if ('reason' in result || result.startId === undefined) return result;
+  return { ...result, leader: result.known[0]?.address };
 }

@@ -33,10 +33,15 @@ export interface DiscoveryOptions {
   readonly handOver?: Duration;
   /**
    * Declares that no store is used again once its replica has lost its address, as with an
-   * `emptyDir` of Kubernetes. The survivor of two replicas then goes on by itself. True by default
-   * for a store in memory.
+   * `emptyDir` of Kubernetes. A survivor then recovers a lost majority by itself, as long as
+   * `create` allows a new cluster. True by default for a store in memory.
    */
   readonly ephemeral?: boolean | undefined;
+  /**
+   * Leaves a recovery that may lose writes to `holdfast recover`, even with `ephemeral` stores. The
+   * survivor of two voters loses none, and still goes on.
+   */
+  readonly manualRecovery?: boolean | undefined;
   /** A backup file from which a new cluster is bootstrapped, instead of an empty state. */
   readonly restore?: string | undefined;
   /**
@@ -54,6 +59,7 @@ export interface ResolvedDiscovery {
   readonly discovery: Discovery;
   readonly fixedList: FixedList | undefined;
   readonly isEphemeral: boolean;
+  readonly manualRecovery: boolean;
   readonly createUntil: number;
   readonly voters: number;
   readonly zone: string;
@@ -83,6 +89,7 @@ const schema = z.object({
     .max(MAX_ZONE_CHARS, `zone must have at most ${MAX_ZONE_CHARS} characters`)
     .default(''),
   ephemeral: z.boolean('ephemeral must be true or false').optional(),
+  manualRecovery: z.boolean('manualRecovery must be true or false').default(false),
   listen: ownAddress.optional(),
   advertise: ownAddress.optional(),
   restore: z
@@ -105,7 +112,7 @@ export function replicaTls(
 export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
   const parsed = schema.safeParse(options, plainRules);
   if (!parsed.success) throw new HoldfastError('invalid-argument', describeIssues(parsed.error));
-  const { create, voters, zone, ephemeral } = parsed.data;
+  const { create, voters, zone, ephemeral, manualRecovery } = parsed.data;
   const { tls, handOver = '20s' } = options;
   if (tls?.joinToken !== undefined || (tls?.peerCertificates ?? 'id') !== 'id') {
     const rule = 'replicas share one tls.cert and tls.key: remove peerCertificates and joinToken';
@@ -120,6 +127,7 @@ export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
     discovery: discoveryOf(options.discover),
     fixedList: fixedListOf(options.discover, isEphemeral),
     isEphemeral,
+    manualRecovery,
     createUntil: create instanceof Date ? create.getTime() : create ? Infinity : -Infinity,
     voters,
     zone,

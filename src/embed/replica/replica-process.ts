@@ -6,7 +6,7 @@ import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import { OWN_SEED_ADDRESS, writeEmptySeed, Replica } from '../../replica/index.ts';
 import type { HostedNode, IdleStore, NodeStart, ReplicaSettings } from '../../replica/index.ts';
-import type { StoredMember, StoreOwner } from '../../replica/index.ts';
+import type { StoredMember, StoreEdit, StoreOwner } from '../../replica/index.ts';
 import {
   emptyRegistry,
   replayingInto,
@@ -25,6 +25,7 @@ import { restoreForReplica } from '../restore-backup.ts';
 import type { ResolvedDiscovery } from './options.ts';
 import { replicaMetrics } from './replica-metrics.ts';
 import { memberView, spareView } from './replica-views.ts';
+import { vacantAfterMs } from './vacancy.ts';
 
 export interface ReplicaProcessOptions {
   /** The options of each node that this replica starts. */
@@ -81,7 +82,7 @@ export class ReplicaProcess {
       send: (address, offer, done) => this.#offers.send(address, offer, done),
       startNode: (start) => this.#startNode(start),
       emptyStore: () => options.idle.empty(),
-      editStore: (edit) => options.idle.edit(edit, this.#owner()),
+      editStore: (edit) => this.#editStore(edit),
     });
   }
 
@@ -155,12 +156,26 @@ export class ReplicaProcess {
   #settings(): ReplicaSettings {
     const { clusterId: storedClusterId, formerClusterId, soleVoterUpTo } = this.#options.stored;
     const { id, address, holdLevel: holdsLevel, settings } = this.resolved;
-    const { zone, voters, createUntil, fixedList, isEphemeral } = this.#options.discovery;
+    const { node, discovery } = this.#options;
+    const { zone, voters, createUntil, fixedList, isEphemeral, manualRecovery } = discovery;
+    const vacancy = isEphemeral ? vacantAfterMs(node.store.kind, this.resolved) : undefined;
+    const rules = { createUntil, fixedList, manualRecovery, vacantAfterMs: vacancy };
     const machines = [...this.emptyRegistry.machines.known];
     const versions = { release: RELEASE, newestLevel: NEWEST_LEVEL, holdsLevel, machines };
     const abilities = { ...versions, budget: stateBudget(settings.maxStateBytes) };
     const store = { storedClusterId, formerClusterId, soleVoterUpTo, isEphemeral };
-    return { id, address, zone, voters, createUntil, fixedList, ...store, versions: abilities };
+    return { id, address, zone, voters, ...rules, ...store, versions: abilities };
+  }
+
+  async #editStore(edit: StoreEdit): Promise<void> {
+    const { idle, discovery } = this.#options;
+    // A survivor without data begins with what a new cluster would.
+    if (edit.type === 'recover' && !edit.hasData && discovery.restore !== undefined) {
+      await idle.empty();
+      await idle.release();
+      await this.#writeSeed();
+    }
+    await idle.edit(edit, this.#owner());
   }
 
   #owner(): StoreOwner {

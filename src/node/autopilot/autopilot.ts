@@ -9,7 +9,7 @@ import type { Offer, Placement } from '../../transport/index.ts';
 import type { Known } from '../members/cluster-level.ts';
 import type { Peers } from '../members/peers.ts';
 import type { AutopilotCalls, NodeOptions } from '../runtime/contract.ts';
-import { plan, type Candidate, type Plan } from './plan.ts';
+import { plan, type Candidate, type Plan, type Policy } from './plan.ts';
 import { MAX_REPLICAS, Roster, summaryOf } from './roster.ts';
 
 const PLAN_EVERY_MS = 50;
@@ -38,17 +38,15 @@ interface Leadership {
   tickedAtMs: number;
   replicas: readonly Candidate[];
   /**
-   * The replicas that should vote or hold the data by the last plan, but do not yet. Undefined
-   * while the leader makes no plan: it still collects offers, or a membership change is in
-   * progress.
+   * The last plan. Undefined while the leader makes none: it still collects offers, or a membership
+   * change is in progress.
    */
-  pending: readonly NodeId[] | undefined;
+  plan: Plan | undefined;
 }
 
 export class Autopilot implements AutopilotCalls {
   readonly #options: NodeOptions;
-  /** The wanted number of voters. */
-  readonly #wantedVoters: number;
+  readonly #policy: Policy;
   readonly #raft: Raft;
   readonly #peers: Peers;
   readonly #stamp: () => number;
@@ -56,13 +54,13 @@ export class Autopilot implements AutopilotCalls {
 
   constructor(
     options: NodeOptions,
-    wantedVoters: number,
+    { voters, isEphemeral = false }: NonNullable<NodeOptions['autopilot']>,
     raft: Raft,
     peers: Peers,
     stamp: () => number,
   ) {
     this.#options = options;
-    this.#wantedVoters = wantedVoters;
+    this.#policy = { voters, isEphemeral, voteDelayMs: options.settings.voteDelayMs };
     this.#raft = raft;
     this.#peers = peers;
     this.#stamp = stamp;
@@ -81,7 +79,7 @@ export class Autopilot implements AutopilotCalls {
       transferFromMs: 0,
       tickedAtMs: nowMs - PLAN_EVERY_MS,
       replicas: [],
-      pending: undefined,
+      plan: undefined,
     };
     return this.#last;
   }
@@ -95,15 +93,17 @@ export class Autopilot implements AutopilotCalls {
     // A replica that cannot hold the data counts as leaving.
     const isKnown = leadership.roster.add(lacks ? { ...offer, state: 'leaving' } : offer, nowMs);
     const { membership, membershipIndex, commitIndex } = this.#raft.status();
-    const isRemoved =
-      memberOf(membership, offer.id as NodeId) === undefined && membershipIndex <= commitIndex;
+    const id = offer.id as NodeId;
+    const isRemoved = memberOf(membership, id) === undefined && membershipIndex <= commitIndex;
     return {
       members: this.#members(leadership),
       removedAt: isRemoved ? commitIndex : 0,
       waitsFor: isKnown ? waitsFor(leadership, offer) : TOO_MANY,
       lacks,
       lacksMemory: lacks !== lacksVersion,
-      wantedVoters: this.#wantedVoters,
+      wantedVoters: this.#policy.voters,
+      // The leader first transfers its leadership.
+      keepsVote: id !== this.#options.id && leadership.plan?.excused.includes(id) === true,
     };
   }
 
@@ -142,16 +142,11 @@ export class Autopilot implements AutopilotCalls {
     if (hasStalled) leadership.planFromMs = nowMs + COLLECT_MS;
     const status = this.#raft.status();
     leadership.replicas = leadership.roster.update(status, nowMs);
-    leadership.pending = undefined;
+    leadership.plan = undefined;
     if (nowMs < leadership.planFromMs) return;
     const { membership, membershipIndex, commitIndex } = status;
     if (isJoint(membership) || membershipIndex > commitIndex) return;
-    const next = plan(
-      leadership.replicas,
-      this.#wantedVoters,
-      this.#options.autopilot?.isEphemeral,
-    );
-    leadership.pending = next.pending;
+    const next = (leadership.plan = plan(leadership.replicas, this.#policy));
     if (!this.#propose(status, leadership.replicas, next))
       this.#transferIfLeaving(leadership, nowMs);
   }
@@ -174,8 +169,8 @@ export class Autopilot implements AutopilotCalls {
     for (const { id, address, role, state } of replicas) {
       const isLost = state === 'dead' || state === 'replaced';
       if (role !== 'voter' || !isLost || voters.includes(id)) continue;
-      const text = `the voter ${id} at ${address} is gone without a graceful stop: removing it`;
-      this.#options.environment.log('warn', `${text}. Check why that process ended`);
+      const text = `the voter ${id} at ${address} is gone: removing it`;
+      this.#options.environment.log('warn', `${text}. Unless it was stopped, check why it ended`);
     }
     return true;
   }
@@ -246,7 +241,9 @@ export class Autopilot implements AutopilotCalls {
   }
 }
 
-function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Offer): string {
+function waitsFor(leadership: Leadership, { id, address }: Offer): string {
+  const { roster, replicas } = leadership;
+  const pending = leadership.plan?.pending;
   if (roster.isExcluded(id)) {
     const remedy = 'open that port or set advertise. If it logs disk errors, repair its disk';
     return `the leader cannot replicate to this replica at ${address}: ${remedy}`;

@@ -9,6 +9,8 @@ import type { NodeId } from '../../raft/index.ts';
 const DEPLOY_MS = 60_000;
 /** During a deploy, this many new replicas must hold the data before any of them reports ready. */
 const NEW_COPIES = 2;
+/** The ages in offers are not exact. This margin keeps a vote from going back and forth. */
+const AGE_MARGIN_MS = 1_000;
 const ROLE_ORDER: readonly ReplicaRole[] = ['voter', 'standby', 'spare'];
 
 export interface Candidate {
@@ -36,34 +38,91 @@ export interface Plan {
   readonly standbys: readonly NodeId[];
   /** The replicas that should vote or hold the data, but do not yet. */
   readonly pending: readonly NodeId[];
+  /** The voters that may stop and keep their votes, since their stores may return. */
+  readonly excused: readonly NodeId[];
 }
 
+export interface Policy {
+  /** The wanted number of voters. */
+  readonly voters: number;
+  /** Whether a voter that has ended never returns. */
+  readonly isEphemeral: boolean;
+  /** A replica is proven once it has been ready for this long. */
+  readonly voteDelayMs: number;
+}
+
+/** How many replicas come before one in the choice of voters. With 0 it is not new. */
+type Seniors = (replica: Candidate) => number;
+
 /**
- * Returns the next membership, with `wantedVoters` as the wanted number of voters. It is safe to
- * reach from the current one in one joint change. Standbys are Raft's learners.
- * @param isEphemeral whether the survivor of two voters goes on by itself
+ * Returns the next membership. It is safe to reach from the current one in one joint change.
+ * Standbys are Raft's learners.
  */
-export function plan(
-  replicas: readonly Candidate[],
-  configuredVoters: number,
-  isEphemeral: boolean = false,
-): Plan {
+export function plan(replicas: readonly Candidate[], given: Policy): Plan {
   const present = replicas.filter(({ role }) => role === 'voter');
-  const wantedVoters = Math.max(configuredVoters, present.some(mustStay) ? present.length : 0);
-  const wanted = wantedMembers(replicas, wantedVoters);
-  const successors = wanted.slice(0, wantedVoters);
-  const voters = nextVoters(replicas, successors, wantedVoters, isEphemeral);
+  const wantedVoters = Math.max(given.voters, present.some(mustStay) ? present.length : 0);
+  const policy = { ...given, voters: wantedVoters };
+  const staying = replicas.filter(({ state, role }) => {
+    return state === 'up' || (state === 'quiet' && role !== 'spare');
+  });
+  const seniors = seniorsAmong(staying, policy.voteDelayMs);
+  const wanted = wantedMembers(staying, wantedVoters, seniors);
+  const successors = wanted.slice(0, votesOf(wanted, present.length, policy, seniors));
+  const voters = nextVoters(present, wanted, successors, policy);
   // A standby must not share a voter's address: each would get the other's connections.
   const isFree = (one: Candidate): boolean =>
     voters.every(({ address }) => address !== one.address);
   const isPending = (one: Candidate): boolean =>
     !one.isFilled || (successors.includes(one) && one.role !== 'voter');
   const standbys = wanted.filter((one) => !voters.includes(one) && isFree(one));
+  const pending = wanted.filter(isPending);
+  const isCovered = !policy.isEphemeral && pending.length === 0 && hasMajority(voters, serves);
   return {
     voters: idsOf(voters),
     standbys: idsOf(isLastCopyLeaving(replicas) ? firstCopy(standbys) : standbys),
-    pending: idsOf(wanted.filter(isPending)),
+    pending: idsOf(pending),
+    excused: idsOf(isCovered ? voters.filter(leaves) : []),
   };
+}
+
+/**
+ * A replica that is not proven may run a release that is about to crash. Its seniors are the
+ * replicas that were ready before it started, so replicas that begin together have none.
+ */
+function seniorsAmong(staying: readonly Candidate[], voteDelayMs: number): Seniors {
+  const unproven = staying.filter(({ readyMs }) => readyMs < voteDelayMs);
+  const counts = unproven.map((one) => {
+    const uptimeMs = one.uptimeMs + (one.role === 'voter' ? AGE_MARGIN_MS : 0);
+    return [one, staying.filter(({ readyMs }) => readyMs > uptimeMs).length] as const;
+  });
+  const byReplica = new Map(counts);
+  return (replica) => byReplica.get(replica) ?? 0;
+}
+
+/**
+ * Returns how many of the wanted members should vote. New replicas take votes that are vacated,
+ * but add none where their crash would then cost the majority.
+ * @param held the number of voters now
+ */
+function votesOf(
+  wanted: readonly Candidate[],
+  held: number,
+  { voters, isEphemeral, voteDelayMs }: Policy,
+  seniors: Seniors,
+): number {
+  const best = wanted.slice(0, voters);
+  const usual = Math.max(held, best.filter((one) => seniors(one) === 0).length);
+  // A third voter costs two nothing, unless it must keep its vote when it stops.
+  const limit = isEphemeral && usual % 2 === 0 ? usual + 1 : usual;
+  const isBeginning = best.every(({ readyMs }) => readyMs < voteDelayMs);
+  const votes = isBeginning ? best.length : Math.min(best.length, limit);
+  if (votes !== 2 || seniors(best[1]!) === 0) return votes;
+  // Two voters need each other. On persistent stores, a third one that is away may return.
+  return !isEphemeral && held > 2 && best[1]!.role === 'voter' ? 2 : 1;
+}
+
+function leaves({ state }: Candidate): boolean {
+  return state === 'leaving' || state === 'late';
 }
 
 function stays({ state }: Candidate): boolean {
@@ -91,23 +150,28 @@ function firstCopy(standbys: readonly Candidate[]): readonly Candidate[] {
 }
 
 /** Returns the replicas that should hold the data. The first `wantedVoters` of them should vote. */
-function wantedMembers(replicas: readonly Candidate[], wantedVoters: number): Candidate[] {
-  const staying = replicas.filter(({ state, role }) => {
-    return state === 'up' || (state === 'quiet' && role !== 'spare');
-  });
+function wantedMembers(
+  staying: readonly Candidate[],
+  wantedVoters: number,
+  seniors: Seniors,
+): Candidate[] {
   const voters = staying.filter(({ role }) => role === 'voter');
   // While a voter is unresponsive, keep the current voters instead of rebalancing across zones.
   const wanted = voters.some(({ state }) => state === 'quiet')
-    ? voters.toSorted(byPreference([])).slice(0, wantedVoters)
+    ? voters.toSorted(byPreference([], seniors)).slice(0, wantedVoters)
     : voters.filter(mustStay);
-  const fillTo = (size: number, pool: readonly Candidate[]): void => {
+  const fillTo = (size: number, pool: readonly Candidate[], rank?: Seniors): void => {
     while (wanted.length < size) {
-      const [best] = pool.filter((one) => !wanted.includes(one)).toSorted(byPreference(wanted));
+      const rest = pool.filter((one) => !wanted.includes(one));
+      const [best] = rest.toSorted(byPreference(wanted, rank));
       if (best === undefined) return;
       wanted.push(best);
     }
   };
-  fillTo(wantedVoters, staying);
+  fillTo(wantedVoters, staying, seniors);
+  // A deploy keeps the standby that it finds, which is next to vote.
+  const ready = staying.filter(({ isFilled, readyMs }) => isFilled && readyMs > 0);
+  if (staying.some((one) => seniors(one) > 0)) fillTo(wantedVoters + 1, ready, seniors);
   const newest = newestOf(staying);
   const copies = wanted.filter((one) => newest.includes(one)).length;
   fillTo(wanted.length + NEW_COPIES - copies, newest);
@@ -117,16 +181,19 @@ function wantedMembers(replicas: readonly Candidate[], wantedVoters: number): Ca
 
 /**
  * Orders candidates for membership, best first. Unresponsive non-voters come last. Otherwise it
- * prefers the zone with the fewest `chosen` members, then voters over standbys over spares, then
- * replicas that have caught up, then the oldest, which is least likely to run a release that
- * crashes.
+ * prefers fewer `seniors`, then the zone with the fewest `chosen` members, then voters over
+ * standbys over spares, then replicas that have caught up, then the oldest.
  */
-function byPreference(chosen: readonly Candidate[]): (a: Candidate, b: Candidate) => number {
+function byPreference(
+  chosen: readonly Candidate[],
+  seniors: Seniors = () => 0,
+): (a: Candidate, b: Candidate) => number {
   const isInDoubt = ({ state, role }: Candidate): number =>
     Number(state === 'quiet' && role !== 'voter');
   const inZone = ({ zone }: Candidate): number => chosen.filter((one) => one.zone === zone).length;
   return (a, b) =>
     isInDoubt(a) - isInDoubt(b) ||
+    seniors(a) - seniors(b) ||
     inZone(a) - inZone(b) ||
     ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) ||
     Number(b.isFilled) - Number(a.isFilled) ||
@@ -151,17 +218,16 @@ function newestOf(replicas: readonly Candidate[]): Candidate[] {
  * or when a leaving voter cannot wait.
  */
 function nextVoters(
-  replicas: readonly Candidate[],
+  present: readonly Candidate[],
+  wanted: readonly Candidate[],
   successors: readonly Candidate[],
-  wantedVoters: number,
-  isEphemeral: boolean,
+  { voters: wantedVoters, isEphemeral }: Policy,
 ): readonly Candidate[] {
-  const present = replicas.filter(({ role }) => role === 'voter');
   const isLate = present.some(({ state }) => state === 'late');
   // A voter that responds but cannot serve, as in quarantine, must not block the change.
-  const next = successors.filter(({ role, state, isFilled }) => {
-    return isFilled || (role === 'voter' && !(isLate && state === 'up'));
-  });
+  const isFit = ({ role, state, isFilled }: Candidate): boolean =>
+    isFilled || (role === 'voter' && !(isLate && state === 'up'));
+  const next = (isLate ? wanted : successors).filter(isFit).slice(0, successors.length);
   // A node with fixed peers may lead next, and could not add a voter again that only restarts.
   if (present.some(mustStay) && next.length < present.length) return present;
   if (next.length === successors.length || isLate) {
@@ -171,6 +237,11 @@ function nextVoters(
     for (const one of present.filter(({ state }) => state === 'dead')) {
       if (next.length < wantedVoters && hasMajority([...next, one], serves)) next.push(one);
     }
+    // So may one that stops, if its store persists. It stays where its vote costs the others
+    // nothing: with an even number of them.
+    const stopping = isEphemeral ? undefined : present.find(leaves);
+    const isVacant = next.length % 2 === 0 && next.length < Math.min(wantedVoters, present.length);
+    if (stopping && isVacant && hasMajority([...next, stopping], serves)) next.push(stopping);
     if (hasMajority(next, serves)) return next;
   }
   const remaining = present.filter(({ state }) => state !== 'replaced');

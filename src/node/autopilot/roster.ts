@@ -112,10 +112,10 @@ export class Roster {
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
+    else if (silentMs > DEAD_MS) state = 'dead';
     // A leaving replica that falls silent may have been killed, and more may follow. `late` makes
     // the plan replace it at once.
     else if (offered !== 'up') state = silentMs > QUIET_MS ? 'late' : offered;
-    else if (silentMs > DEAD_MS) state = 'dead';
     else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';
     const isUnreached = silentMs > QUIET_MS && progress?.match === 0;
     const isUnfit = (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > QUIET_MS);

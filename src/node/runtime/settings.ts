@@ -76,6 +76,11 @@ export interface NodeSettings {
    */
   readonly levelDelayMs: number;
   /**
+   * A new replica gets a vote that an older one could hold only after it has been ready for this
+   * long, so that a release which crashes costs no majority.
+   */
+  readonly voteDelayMs: number;
+  /**
    * The memory that this node has for the replicated state. With `Infinity` it follows from the
    * heap limit of Node.js and the memory of the machine or container. The smallest value of all
    * members applies.
@@ -112,6 +117,7 @@ export const NODE_SETTING_TABLE: SettingTable<NodeSettings> = {
   trailingEntries: { default: 10_000, range: POSITIVE },
   snapshotChunkBytes: { default: 256 * KIB, range: POSITIVE },
   levelDelayMs: { default: 60_000, range: POSITIVE },
+  voteDelayMs: { default: 60_000, range: POSITIVE },
   maxStateBytes: { default: Infinity, range: POSITIVE_OR_INFINITE },
   // Docker kills a process this long after it was asked to stop. Other supervisors wait longer.
   stopTimeoutMs: { default: DEFAULT_STOP_TIMEOUT_MS, range: POSITIVE },

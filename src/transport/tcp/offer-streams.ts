@@ -37,6 +37,12 @@ const CONNECT_TIMEOUT_MS = 3_000;
  */
 const IDLE_MS = 5_000;
 const MAX_STREAMS = 2_000;
+/** A process that accepts the connection, and fails the handshake, most likely differs in this. */
+const OTHER_TLS = { differsIn: 'tls' } as const;
+const REJECTIONS: Readonly<Record<string, Partial<OfferFailure>>> = {
+  'wrong-cluster': { isVacant: true, differsIn: 'clusterName' },
+  'wrong-certificate': OTHER_TLS,
+};
 
 export interface OfferStreamOptions {
   readonly clusterName: string;
@@ -151,8 +157,11 @@ class OutboundOffers {
     this.#onEnd = onEnd;
     try {
       const socket = dial(address, options.tls, () => this.#sendHello(socket));
+      let isConnected = false;
+      socket.once('connect', () => (isConnected = true));
       this.#socket = socket.on('error', (error: NodeJS.ErrnoException) => {
-        this.end(failureText(error), error.code === 'ECONNREFUSED' ? { isVacant: true } : {});
+        if (isConnected && this.#state === 'opening') this.end(failureText(error), OTHER_TLS);
+        else this.end(failureText(error), error.code === 'ECONNREFUSED' ? { isVacant: true } : {});
       });
       this.#endAfter(CONNECT_TIMEOUT_MS, `no connection within ${CONNECT_TIMEOUT_MS} ms`);
     } catch (error) {
@@ -181,12 +190,12 @@ class OutboundOffers {
     const setTimer = environment.setTimer.bind(environment);
     offerHello(socket, hello, { timeoutMs: CONNECT_TIMEOUT_MS, setTimer }, (result) => {
       if (result.type === 'refused') {
-        const isVacant = result.code === 'wrong-cluster';
-        return this.end(result.reason, { isRejected: true, isVacant });
+        return this.end(result.reason, { isRejected: true, ...REJECTIONS[result.code] });
       }
       // A close counts as a rejection: releases before 0.4.0 close a stream of an unknown kind.
       if (result.type === 'failed') {
-        return this.end(result.error.message, { isRejected: result.error.rule === 'closed' });
+        const isClosed = result.error.rule === 'closed';
+        return this.end(result.error.message, isClosed ? { isRejected: true, ...OTHER_TLS } : {});
       }
       this.#state = 'open';
       result.decoder.maxFrameBytes = MAX_RESPONSE_BYTES;

@@ -1,0 +1,162 @@
+/** What a replica does by itself while it has no leader: it bootstraps or recovers a cluster. */
+import type { Environment, NodeId } from '../node/index.ts';
+import type { OfferResponse, Stance } from '../transport/index.ts';
+import type { Affiliation } from './affiliation.ts';
+import { bootstrapBlocker, evidenceGap, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
+import type { ReplicaSettings } from './contract.ts';
+import { Absence, Abstention } from './doubts.ts';
+import type { Search } from './leader-search.ts';
+import type { NodeSlot } from './node-slot.ts';
+import type { Outage, Wait } from './readiness.ts';
+import { partnersOf, recoveryBlocker, survivorGap } from './recovery-rule.ts';
+
+/** How long the others wait for a replica that has a fault of its own, such as in its discovery. */
+const OWN_FAULT_MS = 10_000;
+/** And for one that waits for silent addresses. Those of ended replicas are gone by then. */
+const SILENCE_MS = 45_000;
+
+export interface InitiativeParts {
+  readonly settings: ReplicaSettings;
+  readonly environment: Environment;
+  readonly slot: NodeSlot;
+  readonly search: Search;
+  readonly cluster: Affiliation;
+}
+
+export class Initiative {
+  readonly #parts: InitiativeParts;
+  readonly #absence = new Absence();
+  readonly #abstention = new Abstention();
+  /** Since when nothing has kept this replica from acting; Infinity while something does. */
+  #unblockedSinceMs = Infinity;
+
+  constructor(parts: InitiativeParts) {
+    this.#parts = parts;
+    // While its port was closed, the others may have recovered the cluster.
+    if (parts.cluster.isSurveying && parts.cluster.mayRecover) this.#absence.doubt(this.#nowMs);
+  }
+
+  get #nowMs(): number {
+    return this.#parts.environment.now();
+  }
+
+  tick(hasLeader: boolean): void {
+    this.#absence.tick(this.#nowMs, hasLeader);
+    if (hasLeader) this.#unblockedSinceMs = Infinity;
+  }
+
+  /** What the other replicas may expect of this one. */
+  intent(): Pick<OfferResponse, 'mayCreate' | 'stance'> {
+    const { hasCluster, mayCreate } = this.#parts.cluster;
+    const abstains = this.#abstention.abstains(this.#nowMs);
+    if (!hasCluster) return { mayCreate: mayCreate && !abstains };
+    const stance = this.#stance();
+    return { stance: abstains && stance !== 'manual' ? 'abstains' : stance };
+  }
+
+  /** Call it whenever another replica gets the result of `intent`. */
+  responded(): void {
+    this.#abstention.responded(this.#nowMs);
+  }
+
+  /**
+   * Returns what the replica waits for.
+   * @param isAlone whether it is certain that no other replica runs
+   */
+  bootstrapIfDue(isAlone: boolean): Wait {
+    const view = this.#view();
+    this.#noteGap(evidenceGap(view));
+    const blocker = bootstrapBlocker(view) ?? this.#ownBlocker();
+    // On one machine each replica listens before it asks all others, so one of any two sees the
+    // other at once.
+    const isCertain = view.expected !== undefined || isAlone;
+    if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS))
+      this.#parts.slot.start({ type: 'bootstrap' });
+    return blocker ?? { type: 'bootstrapping' };
+  }
+
+  /** Returns what the replica waits for. `own` is what it responds to the others. */
+  recoverIfDue(own: OfferResponse, isStaying: boolean): Wait {
+    const { slot, search, cluster } = this.#parts;
+    const { clusterId } = own;
+    const leaderless = (outage: Outage): Wait => ({ type: 'leaderless', clusterId, outage });
+    const base = this.#view();
+    const view = {
+      ...base,
+      own,
+      isGone: (address: string) => search.listing.isGone(address),
+      // Only a replica that may give up data takes a store that may return for lost.
+      vacantAfterMs: cluster.mayRecover ? base.vacantAfterMs : undefined,
+    };
+    // One that has neither data nor served will forget its cluster, and may bootstrap then.
+    const isInvolved = cluster.hasData || cluster.boundId !== '' || slot.raft === undefined;
+    const isAble = isStaying && isInvolved && slot.raft?.hasStoreFailed !== true;
+    if (isAble) this.#noteGap(survivorGap(view));
+    else this.#abstention.hindered(view.nowMs, OWN_FAULT_MS);
+    if (this.#isOvertaken(clusterId)) this.#absence.doubt(view.nowMs);
+    const outage = recoveryBlocker(view);
+    const blocker = outage ? leaderless(outage) : this.#ownBlocker(isAble);
+    if (this.#isUnblocked(blocker, SETTLE_MS)) this.#goOnAlone();
+    return blocker ?? leaderless({ type: 'recovers', address: own.address });
+  }
+
+  #goOnAlone(): void {
+    const { slot, cluster, environment } = this.#parts;
+    if (this.#stance() === 'recovers') return cluster.recover('a majority of the voters is gone');
+    if (!slot.rewrite({ type: 'soleVoter' })) return;
+    const text =
+      'the other voter is gone for good. This replica has all its writes, and continues as the ' +
+      'only voter. Start another replica for redundancy';
+    environment.log('warn', text);
+  }
+
+  #stance(): Stance {
+    const { settings, slot, cluster } = this.#parts;
+    const { membership, storeId = '' } = slot.status() ?? {};
+    const mayContinue = settings.isEphemeral === true && !this.#absence.isInDoubt && membership;
+    const partners = mayContinue ? partnersOf(membership, settings.id as NodeId, storeId) : [];
+    if (partners.length > 0) return 'continues';
+    return cluster.mayRecover ? 'recovers' : 'manual';
+  }
+
+  /** An entry of a term that this node has not seen shows that others have gone on without it. */
+  #isOvertaken(clusterId: string): boolean {
+    const { term = Infinity } = this.#parts.slot.status() ?? {};
+    const responses = this.#parts.search.neighbors.responses();
+    return responses.some((one) => one.clusterId === clusterId && (one.node?.lastTerm ?? 0) > term);
+  }
+
+  #noteGap(gap: Wait | undefined): void {
+    if (gap === undefined) return;
+    this.#abstention.hindered(this.#nowMs, gap.type === 'silent' ? SILENCE_MS : OWN_FAULT_MS);
+  }
+
+  #ownBlocker(isAble = true): Wait | undefined {
+    return isAble && this.#abstention.mayAct(this.#nowMs) ? undefined : { type: 'abstains' };
+  }
+
+  #view(): BootstrapView {
+    const { settings, search, cluster } = this.#parts;
+    const { id, address, fixedList, vacantAfterMs } = settings;
+    return {
+      id,
+      address,
+      mayCreate: cluster.mayCreate,
+      discovered: search.listing.discovered,
+      listsCluster: (clusterId) => search.listsCluster(clusterId),
+      expected: fixedList?.expected,
+      vacantAfterMs,
+      neighbors: search.neighbors.all(),
+      nowMs: this.#nowMs,
+    };
+  }
+
+  /** Returns whether nothing has kept this replica from acting for `forMs`. */
+  #isUnblocked(blocker: Wait | undefined, forMs: number): boolean {
+    const nowMs = this.#nowMs;
+    this.#unblockedSinceMs = blocker ? Infinity : Math.min(this.#unblockedSinceMs, nowMs);
+    if (nowMs - this.#unblockedSinceMs < forMs) return false;
+    this.#unblockedSinceMs = Infinity;
+    return true;
+  }
+}
