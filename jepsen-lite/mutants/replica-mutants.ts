@@ -4,6 +4,8 @@ import { REPLICAS, type Mutant } from './mutant.ts';
 const RULE = 'src/replica/bootstrap-rule.js';
 const REPLICA = 'src/replica/replica.js';
 const RECOGNITION = 'src/replica/recognition.js';
+const RECOVERY = 'src/replica/recovery-rule.js';
+const OUTAGE = 'src/replica/outage.js';
 const PLAN = 'src/node/autopilot/plan.js';
 const AUTOPILOT = 'src/node/autopilot/autopilot.js';
 
@@ -124,9 +126,72 @@ const bugs: readonly Mutant[] = [
   {
     id: 'survivor-hasty',
     breaks: 'both of two voters go on alone when they cannot reach each other',
-    file: 'src/replica/sole-survivor.js',
-    text: 'responseOf(one) || !isGone(one.address)',
-    replacement: 'responseOf(one)',
+    file: RECOVERY,
+    text: '!view.isGone(one.address)',
+    replacement: 'false',
+  },
+  {
+    id: 'vote-by-role',
+    breaks: 'a vacated vote goes to a new standby, although an old spare runs',
+    file: PLAN,
+    text: 'seniors(a) - seniors(b) ||',
+    replacement: '',
+  },
+  {
+    id: 'second-votes',
+    breaks: 'a new replica votes as the second of two',
+    file: PLAN,
+    text: 'votesOf(wanted, present.length, policy, seniors)',
+    replacement: 'wantedVoters',
+  },
+  {
+    id: 'stop-loses-vote',
+    breaks: 'a voter on a persistent store loses its vote at a stop, although nobody takes it',
+    file: PLAN,
+    text: 'next.push(stopping);',
+    replacement: ';',
+  },
+  {
+    id: 'recovery-never',
+    breaks: 'the survivors of a lost majority wait for a person, although the stores are ephemeral',
+    file: 'src/replica/affiliation.js',
+    text: 'isEphemeral === true && manualRecovery !== true',
+    replacement: 'false',
+  },
+  {
+    id: 'recovery-by-all',
+    breaks: 'every survivor recovers the cluster',
+    file: RECOVERY,
+    text: 'chosen === own',
+    replacement: 'true',
+  },
+  {
+    id: 'recovery-old-log',
+    breaks: 'the survivor with the oldest log recovers the cluster',
+    file: OUTAGE,
+    text: 'compareLogs(b, a) ||',
+    replacement: 'compareLogs(a, b) ||',
+  },
+  {
+    id: 'yields-for-ever',
+    breaks: 'the replicas wait for the lowest address, although its discovery fails',
+    file: 'src/replica/initiative.js',
+    text: 'mayCreate && !abstains',
+    replacement: 'mayCreate',
+  },
+  {
+    id: 'closed-port-blocks',
+    breaks: 'a first rollout waits for the processes that have no replica',
+    file: RULE,
+    text: 'isClosedFor(neighbor, vacantAfterMs)',
+    replacement: 'false',
+  },
+  {
+    id: 'closed-port-hasty',
+    breaks: 'the data of containers that are only restarting are given up',
+    file: 'src/replica/neighbors.js',
+    text: 'resultAtMs - closedSinceMs >= ms',
+    replacement: 'ms < Infinity',
   },
 ];
 

@@ -6,7 +6,10 @@ export type DiscoveryFault = 'empty' | 'fails' | 'hangs';
 
 export class Discovery {
   fault: DiscoveryFault | undefined = undefined;
+  /** The address for which discovery fails once it has listed it. */
+  blind: string | undefined = undefined;
   readonly #fleet: FleetView;
+  readonly #hasSeenItself = new WeakSet<SimulatedProcess>();
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
   /** When a result last had each address. */
   readonly #returnedAt = new Map<string, number>();
@@ -24,9 +27,9 @@ export class Discovery {
     return (this.#returnedAt.get(address) ?? -1) >= sinceMs;
   }
 
-  lookUp(asker: SimulatedProcess): Promise<readonly string[]> {
+  lookUp(asker: SimulatedProcess, from = ''): Promise<readonly string[]> {
     const { world, network } = this.#fleet;
-    const { fault } = this;
+    const fault = from === this.blind && this.#hasSeenItself.has(asker) ? 'fails' : this.fault;
     return new Promise((resolve, reject) => {
       const respond = (): void => {
         world.wake();
@@ -34,6 +37,7 @@ export class Discovery {
         if (fault === 'fails' || fault === 'hangs') return;
         const addresses = fault === 'empty' ? [] : this.#result();
         for (const address of addresses) this.#returnedAt.set(address, world.now);
+        if (addresses.includes(from)) this.#hasSeenItself.add(asker);
         resolve(addresses);
       };
       world.after(network.latencyMs(world.random), () => asker.run(respond));

@@ -20,6 +20,8 @@ export interface ProcessSetup {
   readonly stateBytes?: number | undefined;
   /** The cluster of the backup that the option `restore` names. */
   readonly restores?: string | undefined;
+  /** The process crashes this long after it is ready. */
+  readonly crashMs?: number | undefined;
   readonly disk: SimulatedDisk;
 }
 
@@ -32,6 +34,8 @@ export interface SimulatedReplica {
   readonly startedAtMs: number;
   readonly node: SimulatedNode | undefined;
   readonly isReady: boolean;
+  /** When it became ready; Infinity before that. */
+  readonly readyAtMs: number;
   readonly isLeaving: boolean;
   /** Whether the replica started on a store that records a cluster. */
   readonly hasResumed: boolean;

@@ -16,6 +16,7 @@ import type { Site, SplitNetwork } from './site.ts';
  */
 const RESPONSE_TIMEOUT_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 3_000;
+const CLOSED_PORT = { reason: 'connection refused', isRejected: false, isVacant: true };
 
 export class Fleet implements FleetView {
   /** The first letter of the replicas' ids. */
@@ -103,7 +104,7 @@ export class Fleet implements FleetView {
     world.after(network.latencyMs(world.random), () => {
       const target = this.running.get(to) ?? this.neighbor?.running.get(to);
       if (target === undefined) {
-        if (!this.dark.has(to)) reply({ reason: 'connection refused', isRejected: false });
+        if (!this.dark.has(to)) reply(CLOSED_PORT);
       } else if (!network.isCut(from.id, target.id)) {
         if (!this.running.has(to)) this.met('otherServiceReached');
         target.incarnation.run(() => {

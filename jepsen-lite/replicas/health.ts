@@ -54,3 +54,13 @@ export function hasLostMajority(fleet: Fleet): boolean {
     });
   });
 }
+
+/** Why this survivor should not have recovered the cluster; undefined if it was right to. */
+export function recoveryFault(fleet: Fleet, survivor: SimulatedReplica): string | undefined {
+  if (!hasLostMajority(fleet)) return `${survivor.id} recovers a cluster that has its majority`;
+  const { commitIndex, membership } = fleet.safety.cluster;
+  const committedBy = ({ view }: SimulatedReplica): number => Math.min(view.lastIndex, commitIndex);
+  const others = fleet.all().filter((one) => one.clusterId === membership?.clusterId);
+  const better = others.find((one) => !one.isLeaving && committedBy(one) > committedBy(survivor));
+  return better && `${survivor.id} recovers, though ${better.id} has writes that it lacks`;
+}

@@ -9,9 +9,17 @@ import type { ProcessSetup, SimulatedReplica } from './fleet-view.ts';
 const GRACE_MS = HAND_OVER_MS + 10_000;
 /** The minimum delay before a process that has ended is restarted. */
 const BACK_OFF_MS = 500;
+/** The delays before the restarts of a release that crashes. The last one is repeated. */
+const CRASH_LOOP_MS = [BACK_OFF_MS, 10_000, 20_000, 40_000];
 
 /** One version of the service. */
-type Template = Pick<ProcessSetup, 'newestLevel' | 'stateBytes' | 'restores'>;
+interface Template extends Pick<
+  ProcessSetup,
+  'newestLevel' | 'stateBytes' | 'restores' | 'crashMs'
+> {
+  /** Whether its processes embed no replica. They are available at once, with a closed port. */
+  readonly hasNoReplica?: boolean;
+}
 
 /** A slot for one replica. Its disk outlasts its processes. */
 export interface Pod {
@@ -24,6 +32,8 @@ export interface Pod {
   isDeleted: boolean;
   /** Whether the pod's next process gets a new address. */
   moves: boolean;
+  /** How many of its processes have ended. */
+  exits: number;
   /** Keeps the pod from starting a process. Discovery does not list a pod that is `down`. */
   hold?: 'pending' | 'down' | undefined;
   /** Whether the pod runs beside the wanted replicas, and does not count as one. */
@@ -39,6 +49,8 @@ export class Orchestrator {
   size = 0;
   /** How many replicas may run beyond `size` during a deploy, as a fraction of it. */
   surge = 0;
+  /** How long a replica must be ready before a deploy stops another one for it. */
+  minReadyMs = 0;
   pods: Pod[] = [];
   /**
    * Whether a process of the current `template` has exited because the cluster needs a newer
@@ -66,7 +78,7 @@ export class Orchestrator {
 
   reconcile(): void {
     const { size } = this;
-    const { dice } = this.#fleet;
+    const { dice, world } = this.#fleet;
     const active = this.pods.filter((pod) => !pod.isDeleted && pod.isExtra !== true);
     const current = active.filter(({ template }) => template === this.template);
     const surge = Math.ceil(this.surge * size);
@@ -74,7 +86,9 @@ export class Orchestrator {
     for (let i = 0; i < missing; i++) this.create();
     const old = active.filter((pod) => !current.includes(pod));
     if (old.length === 0 && current.length <= size) return;
-    let spare = active.filter(isAvailable).length - (surge === 0 ? size - 1 : size);
+    const counts = (pod: Pod): boolean =>
+      isAvailable(pod) && (pod.process?.readyAtMs ?? -Infinity) <= world.now - this.minReadyMs;
+    let spare = active.filter(counts).length - (surge === 0 ? size - 1 : size);
     for (const pod of dice.shuffled(old)) if (!isAvailable(pod) || spare-- > 0) this.delete(pod);
     for (const pod of dice.shuffled(current).slice(size)) this.delete(pod);
   }
@@ -116,10 +130,12 @@ export class Orchestrator {
       process: undefined,
       isDeleted: false,
       moves: false,
+      exits: 0,
     };
     this.pods.push(pod);
     this.#publish();
-    this.#startAfter(pod, 0);
+    this.#fleet.dark.delete(pod.address);
+    if (pod.template.hasNoReplica !== true) this.#startAfter(pod, 0);
     return pod;
   }
 
@@ -175,8 +191,9 @@ export class Orchestrator {
     const { id } = pod.process!;
     this.#fleet.note(`${id} has ended${why === undefined ? '' : `: ${messageOf(why)}`}`);
     pod.process = undefined;
+    const loopMs = CRASH_LOOP_MS[pod.exits++] ?? CRASH_LOOP_MS.at(-1)!;
     if (pod.isDeleted) this.#remove(pod);
-    else this.#startAfter(pod, BACK_OFF_MS);
+    else this.#startAfter(pod, pod.template.crashMs === undefined ? BACK_OFF_MS : loopMs);
     if (why === undefined) return;
     const code = why instanceof HoldfastError ? why.code : 'internal';
     if (code === 'wrong-version' && pod.template.newestLevel < NEWEST_LEVEL) {
@@ -194,6 +211,6 @@ export class Orchestrator {
   }
 }
 
-export function isAvailable({ process }: Pod): boolean {
-  return process?.isReady === true && !process.isLeaving;
+export function isAvailable({ process, template }: Pod): boolean {
+  return template.hasNoReplica ?? (process?.isReady === true && !process.isLeaving);
 }

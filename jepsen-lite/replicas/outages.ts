@@ -1,4 +1,5 @@
 /** Steps in which all replicas end, and stores return where they do not belong. */
+import { obstacleAmong, survivorsOf } from '../../src/replica/index.ts';
 import type { Offer } from '../../src/transport/index.ts';
 import type { Fleet } from './fleet.ts';
 import type { Orchestrator, Pod } from './orchestrator.ts';
@@ -14,6 +15,14 @@ export interface Stage {
   readonly fleet: Fleet;
   readonly orchestrator: Orchestrator;
   pass(ms: number): Promise<void>;
+  /** Lets time pass until the condition holds. Returns false if it does not within that time. */
+  until(isMet: () => boolean, withinMs: number): Promise<boolean>;
+  /** Declares that this step may cost the majority. */
+  excuseLoss(): void;
+  isLossExcused(): boolean;
+  /** Whether the run has its verdict, or cannot have one. */
+  isOver(): boolean;
+  faultsEndInMs(): number;
   settle(): Promise<void>;
   /** Ends the clients and checks their history, before their cluster is given up. */
   endClients(): void;
@@ -91,17 +100,16 @@ async function startListed(stage: Stage, pods: readonly Pod[]): Promise<void> {
  * several.
  */
 export function recover(fleet: Fleet): boolean {
-  const survivors = fleet.all().flatMap((replica) => {
-    const { clusterId, node, startId } = replica.respond({ abandon: '' } as Offer);
-    return clusterId === ''
-      ? []
-      : [{ replica, clusterId, startId, lastTerm: 0, lastIndex: 0, ...node }];
+  const asked = fleet.all().map((replica) => {
+    return { ...replica.respond({ abandon: '' } as Offer), replica };
   });
-  const [best] = survivors.toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
-  if (best === undefined || survivors.some((one) => one.clusterId !== best.clusterId)) return false;
-  // The command asks the operator to repeat it.
-  if (survivors.some(({ startId }) => startId === undefined)) return true;
-  fleet.note(`the majority is lost: ${best.replica.id} is asked to recover`);
-  best.replica.incarnation.run(() => best.replica.respond({ abandon: best.clusterId } as Offer));
+  const survivors = survivorsOf(asked);
+  if (survivors[0] === undefined) return false;
+  const { replica, clusterId } = survivors[0];
+  const obstacle = obstacleAmong(survivors, clusterId);
+  // For the other obstacles, the command asks the operator to repeat it.
+  if (obstacle !== undefined) return obstacle.type !== 'other-cluster';
+  fleet.note(`the majority is lost: ${replica.id} is asked to recover`);
+  replica.incarnation.run(() => replica.respond({ abandon: clusterId } as Offer));
   return true;
 }

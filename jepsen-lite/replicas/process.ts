@@ -5,6 +5,7 @@ import { ancestorsOfRestored, HoldfastError, RELEASE } from '../../src/base/inde
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import { NodeStop } from '../../src/embed/node-stop.ts';
+import { VACANT_AFTER_MS } from '../../src/embed/replica/vacancy.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { StoreEdit } from '../../src/replica/contract.ts';
 import { IdleStore, writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
@@ -35,7 +36,7 @@ export class ReplicaProcess implements SimulatedReplica {
   readonly startedAtMs: number;
   id: string;
   node: SimulatedNode | undefined = undefined;
-  isReady = false;
+  readyAtMs: number = Infinity;
   isLeaving = false;
   hasResumed = false;
   readonly #fleet: Fleet;
@@ -72,6 +73,10 @@ export class ReplicaProcess implements SimulatedReplica {
       (why) => this.#exit(why, false),
       (error: unknown) => this.#exit(error, false),
     );
+  }
+
+  get isReady(): boolean {
+    return this.readyAtMs < Infinity;
   }
 
   get hasCluster(): boolean {
@@ -130,6 +135,7 @@ export class ReplicaProcess implements SimulatedReplica {
     this.incarnation.end();
     this.node?.end(power);
     this.setup.disk.crash(power);
+    if (fleet.scenario.isInMemory) this.setup.disk.replace(undefined);
     fleet.running.delete(this.address);
     if (power) fleet.dark.add(this.address);
     else fleet.onReset(this.address);
@@ -148,10 +154,12 @@ export class ReplicaProcess implements SimulatedReplica {
     if (this.hasResumed) fleet.met(formerClusterId === '' ? 'resumed' : 'spareReturned');
     const budget = this.#budget;
     const versions = { release: RELEASE, newestLevel, holdsLevel: false, machines: [], budget };
-    const { voters, isEphemeral } = fleet.scenario;
+    const { voters, isEphemeral, isInMemory, manualRecovery } = fleet.scenario;
     const shared = {
       voters,
       isEphemeral,
+      manualRecovery,
+      vacantAfterMs: isEphemeral ? VACANT_AFTER_MS[isInMemory ? 'memory' : 'disk'] : undefined,
       soleVoterUpTo: stored.soleVoterUpTo,
       createUntil: Infinity,
     };
@@ -159,7 +167,7 @@ export class ReplicaProcess implements SimulatedReplica {
       { id: this.id, address, zone, versions, storedClusterId, formerClusterId, ...shared },
       {
         environment: incarnation,
-        discover: () => fleet.discovery.lookUp(incarnation),
+        discover: () => fleet.discovery.lookUp(incarnation, address),
         send: (to, offer, done) => fleet.send(this, to, offer, done),
         startNode: (start) => this.#startNode(start, replica),
         emptyStore: () => this.#emptyStore(),
@@ -183,7 +191,10 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   #becameReady(): void {
-    this.isReady = true;
+    const { world } = this.#fleet;
+    const { crashMs } = this.setup;
+    this.readyAtMs = world.now;
+    if (crashMs !== undefined) world.after(crashMs, () => this.kill(false));
     this.#fleet.joins(this, this.clusterId);
     this.#fleet.onReady(this);
   }
@@ -209,7 +220,7 @@ export class ReplicaProcess implements SimulatedReplica {
     const { id, address, incarnation } = this;
     if (incarnation.over) return;
     if (edit.type !== 'spare') this.#fleet.met(edit.type);
-    if (edit.type === 'recover') this.#fleet.safety.recovers();
+    if (edit.type === 'recover') this.#fleet.safety.recovers(this);
     const newMachine: StoreOwner['newMachine'] = () =>
       replayingInto(new RegistryStateMachine({}), incarnation);
     await this.#idle.edit(edit, { id, address, clusterName: CLUSTER_NAME, newMachine });

@@ -5,12 +5,13 @@ import type { Violation } from '../simulation/run-record.ts';
 import { Clients } from './clients.ts';
 import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
-import { copiesOf, hasLostMajority, membershipFault } from './health.ts';
+import { copiesOf, hasLostMajority, membershipFault, recoveryFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
+import { badRelease, disaster, firstStart, reboot } from './mishaps.ts';
 import { OUTAGES, recover, type Stage } from './outages.ts';
 import { HAND_OVER_MS } from './process.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
-import { BALLAST, drawScenario } from './scenario.ts';
+import { BALLAST, drawScenario, healsItself } from './scenario.ts';
 import type { Change, Deploy, Scenario, Step } from './scenario.ts';
 import { Site } from './site.ts';
 
@@ -23,6 +24,8 @@ const REST_MS = 2_000;
 const IDLE_MS = 65_000;
 /** The survivor of two serves again within this time. */
 const HEAL_MS = 60_000;
+/** A service that needs no operator serves again within this time after the last fault. */
+const SERVES_AGAIN_MS = 120_000;
 /** The longest copy that fits the time of a hand-over, which settles for one copy after 75%. */
 const FITTING_FILL_MS = handOverLateMs(HAND_OVER_MS);
 
@@ -76,6 +79,7 @@ class ReplicaRun {
   #token = 0;
   /** Whether faults or crashes in the current step may legitimately cost the majority. */
   #mayLose = false;
+  #faultsEndAtMs = 0;
   /**
    * During a deploy, the log index up to which two replicas must hold the log; undefined if that is
    * not guaranteed now.
@@ -92,7 +96,9 @@ class ReplicaRun {
       this.#neighbor = Object.assign(new Orchestrator(other), { size, surge: 1 });
     }
     fleet.onReady = (replica) => this.#checkReady(replica);
-    fleet.safety.onBootstrap = () => {
+    fleet.safety.onNewCluster = (survivor) => {
+      const fault = survivor && recoveryFault(fleet, survivor);
+      if (fault !== undefined) fleet.violations.report('recovers-well', fault);
       if (this.#clients !== undefined && !this.#mayLose) {
         fleet.violations.report('no-loss', 'the cluster is lost in a step without crashes');
       }
@@ -164,7 +170,7 @@ class ReplicaRun {
   async #step({ change, faultsMs }: Step): Promise<void> {
     const fleet = this.#fleet;
     const orchestrator = this.#orchestrator;
-    const healedAtMs = fleet.world.now + faultsMs;
+    this.#faultsEndAtMs = fleet.world.now + faultsMs;
     fleet.note(`step: ${JSON.stringify(change)}, faults for ${faultsMs} ms`);
     fleet.met(change.type);
     if (this.#neighbor?.isDone === true) this.#neighbor.template = templateOf(false);
@@ -172,7 +178,8 @@ class ReplicaRun {
     if (faultsMs > 0) this.faults += injectFaults(fleet, orchestrator, faultsMs);
     const before = this.#clients?.history().length;
     await this.#change(change);
-    await this.#pass(healedAtMs - fleet.world.now);
+    await this.#pass(this.#faultsEndAtMs - fleet.world.now);
+    if (healsItself(fleet.scenario)) await this.#servesAgain();
     await this.#settle();
     this.#copiedIndex = undefined;
     const isSmooth = !this.#mayLose && ['deploy', 'smallDeploy', 'scale'].includes(change.type);
@@ -184,14 +191,30 @@ class ReplicaRun {
     if (!this.#isOver) await this.#probe();
   }
 
+  async #servesAgain(): Promise<void> {
+    const { world, safety, violations } = this.#fleet;
+    // A leader that has just lost its majority still leads for a moment.
+    const fromMs = world.now + REST_MS;
+    if (await this.#until(() => safety.cluster.ledAtMs > fromMs, SERVES_AGAIN_MS)) return;
+    if (!this.#isOver) violations.report('serves-again', `no replica leads. ${this.#waits()}`);
+  }
+
+  #waits(): string {
+    const all = this.#fleet.all();
+    return all.flatMap(({ id, waitsFor }) => (waitsFor ? `${id}: ${waitsFor}` : [])).join('; ');
+  }
+
   async #change(change: Change): Promise<void> {
-    const { scenario, dice } = this.#fleet;
+    const { scenario } = this.#fleet;
     const orchestrator = this.#orchestrator;
     const { pods } = orchestrator;
     switch (change.type) {
       case 'create':
-        orchestrator.size = scenario.size;
-        return;
+        return await firstStart(this.#stage(), change.obstacle);
+      case 'badRelease':
+        return await badRelease(this.#stage(), change);
+      case 'reboot':
+        return await reboot(this.#stage());
       case 'scale':
         // Scaling in may stop all members at once, and then one copy has to fit the hand-over.
         this.#mayLose ||= change.size < pods.length && scenario.fillMs > FITTING_FILL_MS;
@@ -213,9 +236,7 @@ class ReplicaRun {
       case 'restore':
         return await OUTAGES[change.type](this.#stage());
       case 'disaster':
-        this.#mayLose = true;
-        for (const pod of pods.slice(change.survivors)) orchestrator.destroy(pod, dice.chance(0.5));
-        return;
+        return await disaster(this.#stage(), change);
       case 'idle':
         return await this.#idle();
       default:
@@ -228,6 +249,11 @@ class ReplicaRun {
       fleet: this.#fleet,
       orchestrator: this.#orchestrator,
       pass: (ms) => this.#pass(ms),
+      until: (isMet, withinMs) => this.#until(isMet, withinMs),
+      excuseLoss: () => (this.#mayLose = true),
+      isLossExcused: () => this.#mayLose || this.#isOver,
+      isOver: () => this.#isOver,
+      faultsEndInMs: () => Math.max(0, this.#faultsEndAtMs - this.#fleet.world.now),
       settle: () => this.#settle(),
       endClients: () => this.#endClients(),
     };
@@ -267,6 +293,8 @@ class ReplicaRun {
 
   async #restart(how: Extract<Change, { type: 'restart' }>['how']): Promise<void> {
     const orchestrator = this.#orchestrator;
+    const isAllAtOnce = how !== 'rolling' || orchestrator.pods.length === 1;
+    this.#mayLose ||= this.#fleet.scenario.isInMemory && isAllAtOnce;
     for (const pod of orchestrator.pods) {
       const { process } = pod;
       pod.moves = this.#fleet.dice.chance(0.7);
@@ -293,26 +321,24 @@ class ReplicaRun {
     const fleet = this.#fleet;
     const { world, safety, violations } = fleet;
     const orchestrator = this.#orchestrator;
+    const needsOperator = !healsItself(fleet.scenario);
     let wholeAtMs = world.now;
     const isBlocked = (): boolean => world.now - wholeAtMs >= fleet.scenario.patienceMs;
     const isSettled = (): boolean => {
       if (orchestrator.isRejected) orchestrator.template = templateOf(false);
       orchestrator.isRejected = false;
-      if (this.#mayLose && hasLostMajority(fleet)) return isBlocked();
+      if (needsOperator && this.#mayLose && hasLostMajority(fleet)) return isBlocked();
       wholeAtMs = world.now;
       const isAtRest = world.now - safety.cluster.changedAtMs >= REST_MS;
       return orchestrator.isDone && isAtRest && !membershipFault(fleet);
     };
-    const isInTime = await this.#until(isSettled, STEP_MS * (orchestrator.size + 2));
+    const isInTime = await this.#until(isSettled, STEP_MS * (orchestrator.size + 2) + IDLE_MS);
     if (isBlocked() && !this.#isOver) return await this.#repair();
     if (isInTime || this.#isOver) return;
     if (orchestrator.isDone) {
       violations.report('at-rest', membershipFault(fleet) ?? 'the membership keeps changing');
     } else {
-      const waiting = fleet
-        .all()
-        .flatMap(({ id, waitsFor }) => (waitsFor ? `${id}: ${waitsFor}` : []));
-      violations.report('deploy-ends', `the step does not end. ${waiting.join('; ')}`);
+      violations.report('deploy-ends', `the step does not end. ${this.#waits()}`);
     }
   }
 

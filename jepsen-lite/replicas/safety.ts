@@ -10,6 +10,8 @@ import type { LoggedMembership } from './store-view.ts';
  * A replica that restarts at a new address is found within this time, plus discovery's staleness.
  */
 const FOUND_MS = 3_000;
+/** A leader notices within this time that a voter has ended. */
+const LATELY_MS = 4_000;
 const NO_RESULT = new Uint8Array(0);
 
 interface GivenUpStore {
@@ -36,6 +38,8 @@ class ClusterRecord {
   commitIndex = 0;
   term = 0;
   changedAtMs = 0;
+  /** When a leader was last seen. It steps down within an election timeout without a majority. */
+  ledAtMs: number = -Infinity;
   /** The leader of the highest term. */
   leader: SimulatedReplica | undefined = undefined;
 
@@ -54,11 +58,14 @@ export class ReplicaSafety {
    * Whether two clusters run because discovery did not list the first one. No guarantee holds then.
    */
   isBeyondAssumption = false;
-  /** Called when a cluster is bootstrapped. */
-  onBootstrap: () => void = () => {};
+  /** Called before a new cluster begins: with the survivor that recovers, or without one. */
+  onNewCluster: (survivor?: SimulatedReplica) => void = () => {};
   readonly #fleet: FleetView;
   /** The highest term of all earlier clusters. */
   #earlierTerm = 0;
+  /** The ids of all earlier clusters. */
+  readonly #ended = new Set<string | undefined>();
+  readonly #ranAtMs = new Map<string, number>();
   #bootstrapper: SimulatedReplica | undefined = undefined;
 
   constructor(fleet: FleetView) {
@@ -77,27 +84,29 @@ export class ReplicaSafety {
     }
     this.#fleet.met(this.#bootstrapper === undefined ? 'bootstrapped' : 'bootstrappedAgain');
     this.#bootstrapper = bootstrapper;
-    this.forget();
     this.isBeyondAssumption ||= members.length > 0;
-    this.onBootstrap();
+    this.onNewCluster();
+    this.forget();
   }
 
   /** A survivor begins a successor of the cluster. */
-  recovers(): void {
+  recovers(survivor: SimulatedReplica): void {
+    this.onNewCluster(survivor);
     this.forget();
-    this.onBootstrap();
   }
 
   /** Discards what is known of the current cluster, except for its highest term. */
   forget(): void {
     this.#earlierTerm = Math.max(this.#earlierTerm, this.cluster.term);
+    this.#ended.add(this.cluster.membership?.clusterId);
     this.cluster = new ClusterRecord(this.#fleet);
   }
 
   givesUp({ id, view, hasResumed }: SimulatedReplica, how: GivenUpStore['how']): void {
     this.#fleet.met(how === 'emptied' ? 'storeEmptied' : 'handedOver');
     this.observeAll();
-    const { givenUp, commitIndex: index } = this.cluster;
+    const { givenUp, commitIndex: index, membership } = this.cluster;
+    if (how === 'ended' && this.#mayKeepVote(id, membership)) return this.#fleet.met('voteKept');
     givenUp.push({
       id,
       how,
@@ -108,12 +117,23 @@ export class ReplicaSafety {
     });
   }
 
+  /** A voter on a persistent store may end as a voter, if a majority has run until lately. */
+  #mayKeepVote(id: string, membership: Membership | undefined): boolean {
+    const { scenario, world } = this.#fleet;
+    const { voters = [] } = membership ?? {};
+    const others = voters.filter((one) => one !== id);
+    const lately = others.filter((one) => world.now - (this.#ranAtMs.get(one) ?? 0) < LATELY_MS);
+    const isSpared = others.length < voters.length && 2 * lately.length > voters.length;
+    return !scenario.isEphemeral && isSpared;
+  }
+
   observeAll(): void {
     const serving = new Set<string>();
     for (const replica of this.#fleet.running.values()) {
       const { id, node } = replica;
       this.observe(replica);
       if (node === undefined) continue;
+      this.#ranAtMs.set(id, this.#fleet.world.now);
       const text = `two processes run ${id}, on copies of its store`;
       if (serving.has(id)) this.#fleet.violations.report('one-copy', text, [id]);
       serving.add(id);
@@ -124,10 +144,15 @@ export class ReplicaSafety {
   observe(replica: SimulatedReplica): void {
     const { view, node, id } = replica;
     if (!view.mayLead || node === undefined) return;
-    const { role, term, commitIndex } = node.raft.status();
+    const { role, term, commitIndex, clusterId } = node.raft.status();
     view.mayLead = role === 'leader';
     if (!view.mayLead) return;
     const { cluster } = this;
+    if (this.#ended.has(clusterId)) {
+      const text = `${id} leads a cluster that another one has replaced`;
+      this.#fleet.violations.report('one-serves', text, [id]);
+    }
+    cluster.ledAtMs = this.#fleet.world.now;
     if (term <= this.#earlierTerm) {
       const text = `${id} leads in term ${term}, and an earlier cluster had ${this.#earlierTerm}`;
       this.#fleet.violations.report('tokens-grow', text, [id]);

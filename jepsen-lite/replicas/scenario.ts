@@ -6,16 +6,25 @@ import { RandomSource, randomFor } from '../simulation/random.ts';
 export const BALLAST = { keys: 20, bytes: 4_000 } as const;
 
 export type Change =
-  /** The first replicas start. */
-  | { readonly type: 'create' }
+  /**
+   * The first replicas start. `oldProcesses`: in a rollout over processes that have no replica.
+   * `blindReplica`: discovery fails for the lowest address after its first result.
+   */
+  | { readonly type: 'create'; readonly obstacle?: 'oldProcesses' | 'blindReplica' }
   | Deploy
+  | BadRelease
+  /** Of three replicas on persistent stores one stops, a second dies, and the first returns. */
+  | { readonly type: 'reboot' }
   | { readonly type: 'scale'; readonly size: number }
   /** Each replica is stopped, and started on its store: one after another, or all at once. */
   | { readonly type: 'restart'; readonly how: 'rolling' | 'together' | 'powerLoss' }
   /** The leader, or either of two, gets SIGKILL, and is replaced by one with an empty store. */
   | { readonly type: 'killLeader' }
-  /** This many replicas survive, and the others are replaced by replicas with empty stores. */
-  | { readonly type: 'disaster'; readonly survivors: number }
+  /**
+   * This many replicas survive, and the others are replaced by replicas with empty stores. With
+   * `staysListed`, discovery lists their closed ports for good, as in a crash loop.
+   */
+  | { readonly type: 'disaster'; readonly survivors: number; readonly staysListed?: boolean }
   | Outage
   /** A deploy of replicas that have too little memory for the state. */
   | { readonly type: 'smallDeploy' }
@@ -39,6 +48,18 @@ export interface Deploy {
   readonly isOlder: boolean;
   /** The deploy is rolled back after this time. */
   readonly rollbackMs?: number;
+}
+
+/** A deploy of a release whose processes crash, and its rollback. */
+export interface BadRelease {
+  readonly type: 'badRelease';
+  readonly surge: number;
+  /** Each process crashes this long after it is ready. */
+  readonly crashMs: number;
+  /** How long a replica must be ready before the deploy goes on. */
+  readonly minReadyMs: number;
+  /** The deploy is rolled back this long after the first crash. */
+  readonly rollbackMs: number;
 }
 
 export interface Step {
@@ -68,6 +89,10 @@ export interface Scenario {
   readonly sharesUplink: boolean;
   /** The option `ephemeral`. */
   readonly isEphemeral: boolean;
+  /** Whether a store ends with its process. Only with `isEphemeral`. */
+  readonly isInMemory: boolean;
+  /** The option `manualRecovery`. */
+  readonly manualRecovery: boolean;
   /** The size of a second service that takes its addresses from the same pool; 0 for none. */
   readonly neighborSize: number;
   /** Whether the operator runs `recover` after the loss of a majority, or replaces all replicas. */
@@ -80,7 +105,58 @@ export interface Scenario {
   readonly steps: readonly Step[];
 }
 
+/** Whether the service must get over the loss of its majority without an operator. */
+export function healsItself({ isEphemeral, manualRecovery }: Scenario): boolean {
+  return isEphemeral && !manualRecovery;
+}
+
 export function drawScenario(seed: number): Scenario {
+  const base = drawSurroundings(seed);
+  const dice = new RandomSource(randomFor(seed, 'mishaps'));
+  const [create, ...later] = base.steps as [Step, ...Step[]];
+  // These stores return after they have lost their addresses, against what `ephemeral` declares.
+  const hasOutage = later.some(({ change }) =>
+    ['blackout', 'copy', 'restore'].includes(change.type),
+  );
+  const obstacle = dice.pick([
+    undefined,
+    undefined,
+    undefined,
+    'oldProcesses',
+    'blindReplica',
+  ] as const);
+  const isPossible = obstacle === 'oldProcesses' ? base.isEphemeral : base.size > 1;
+  const first =
+    obstacle && isPossible ? { ...create, change: { type: 'create', obstacle } as const } : create;
+  const mishap = dice.chance(0.5) && drawMishap(dice, base);
+  const faultsMs = dice.chance(0.3) ? Math.round(dice.between(4_000, 16_000)) : 0;
+  return {
+    ...base,
+    isInMemory: base.isEphemeral && !hasOutage && dice.chance(0.4),
+    manualRecovery: hasOutage || dice.chance(0.1),
+    settings: { ...base.settings, voteDelayMs: dice.pick([15_000, 15_000, 60_000]) },
+    steps: mishap ? [first, { change: mishap, faultsMs }, ...later.slice(1)] : [first, ...later],
+  };
+}
+
+function drawMishap(dice: RandomSource, { size, isEphemeral }: Omit<Scenario, Mishaps>): Change {
+  if (!isEphemeral && size === 3 && dice.chance(0.3)) return { type: 'reboot' };
+  if (isEphemeral && size > 2 && dice.chance(0.5)) {
+    const survivors = 1 + dice.below(size - 2);
+    return { type: 'disaster', survivors, staysListed: dice.chance(0.3) };
+  }
+  return {
+    type: 'badRelease',
+    surge: dice.pick([0.25, 0.25, 1]),
+    crashMs: dice.pick([0, 1_000, 10_000, 10_000, 60_000]),
+    minReadyMs: dice.pick([0, 0, 5_000, 15_000]),
+    rollbackMs: Math.round(dice.magnitude(500, 40_000)),
+  };
+}
+
+type Mishaps = 'isInMemory' | 'manualRecovery';
+
+function drawSurroundings(seed: number): Omit<Scenario, Mishaps> {
   const service = drawService(seed);
   const dice = new RandomSource(randomFor(seed, 'surroundings'));
   const types = ['blackout', 'copy', 'restore', 'smallDeploy'] as const;
@@ -102,7 +178,7 @@ export function drawScenario(seed: number): Scenario {
 
 type Surroundings = 'sharesUplink' | 'isEphemeral' | 'neighborSize' | 'recovers';
 
-function drawService(seed: number): Omit<Scenario, Surroundings> {
+function drawService(seed: number): Omit<Scenario, Surroundings | Mishaps> {
   const dice = new RandomSource(randomFor(seed, 'replicas'));
   const hasFaults = dice.chance(0.65);
   const step = (change: Change, share: number): Step => {
