@@ -1,6 +1,6 @@
 /** Steps that happen to every team: a first rollout, a release that crashes, and lost machines. */
 import { isAvailable, type Pod } from './orchestrator.ts';
-import type { Stage } from './outages.ts';
+import { RETURN_MS, type Stage } from './outages.ts';
 import { healsItself, type BadRelease, type Change } from './scenario.ts';
 
 type Of<T extends Change['type']> = Extract<Change, { type: T }>;
@@ -77,8 +77,17 @@ export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<vo
       fleet.dark.delete(address);
     }
     await mustServe(stage, 'the survivors wait for closed ports');
-    // Stores on disk return to a cluster that may have been recovered.
-    return orchestrator.hold(lost, undefined);
+    // Stores on disk return to a cluster that was recovered. If no survivor was left to do that,
+    // they wait beside an empty one, until they are deleted.
+    orchestrator.hold(lost, undefined);
+    await stage.pass(RETURN_MS);
+    const isOutlived = ({ process }: Pod): boolean =>
+      /another cluster/.test(process?.waitsFor ?? '');
+    for (const pod of lost.filter(isOutlived)) {
+      fleet.met('outlived');
+      orchestrator.destroy(pod, false);
+    }
+    return;
   }
   for (const pod of lost) orchestrator.destroy(pod, fleet.dice.chance(0.5));
 }

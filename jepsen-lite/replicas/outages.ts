@@ -8,7 +8,7 @@ import type { Outage } from './scenario.ts';
 /** Long enough for a replica to forget silent addresses, and to bootstrap a cluster. */
 const ALONE_MS = 45_000;
 /** Long enough for returning replicas to elect a leader, and for a leader's scan. */
-const RETURN_MS = 25_000;
+export const RETURN_MS = 25_000;
 
 /** The parts of a run that an outage needs. */
 export interface Stage {

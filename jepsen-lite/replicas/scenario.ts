@@ -125,7 +125,9 @@ export function drawScenario(seed: number): Scenario {
     'oldProcesses',
     'blindReplica',
   ] as const);
-  const isPossible = obstacle === 'oldProcesses' ? base.isEphemeral : base.size > 1;
+  // An address that discovery lists only now and then is forgotten, and its time begins anew.
+  const isPossible =
+    obstacle === 'oldProcesses' ? base.isEphemeral && base.omitted < 0.9 : base.size > 1;
   const first =
     obstacle && isPossible ? { ...create, change: { type: 'create', obstacle } as const } : create;
   const mishap = dice.chance(0.5) && drawMishap(dice, base);

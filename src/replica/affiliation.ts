@@ -110,6 +110,10 @@ export class Affiliation {
     // If that one's discovery misses this replica, it resumes, and then this one yields.
     const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
     if (copy !== undefined) return { type: 'copy', address: copy.address };
+    // While this replica's port was closed, new replicas may have bootstrapped an empty cluster.
+    const other = neighbors.responses().find((one) => this.#relation(one) === 'other-cluster');
+    if (other !== undefined && this.#parts.settings.isEphemeral === true && this.mayCreate)
+      return { type: 'outlived', address: other.address };
     const isComplete = neighbors.all().every(({ result }) => result);
     const isLate = environment.now() >= (this.#surveysUntilMs ?? 0);
     // Survivors may have recovered the cluster while this replica was down, so it must ask them.

@@ -6,8 +6,9 @@ import { bootstrapBlocker, evidenceGap, SETTLE_MS, type BootstrapView } from './
 import type { ReplicaSettings } from './contract.ts';
 import { Absence, Abstention } from './doubts.ts';
 import type { Search } from './leader-search.ts';
+import { isVacant } from './neighbors.ts';
 import type { NodeSlot } from './node-slot.ts';
-import type { Outage, Wait } from './readiness.ts';
+import { named, type Outage, type Wait } from './readiness.ts';
 import { partnersOf, recoveryBlocker, survivorGap } from './recovery-rule.ts';
 
 /** How long the others wait for a replica that has a fault of its own, such as in its discovery. */
@@ -70,8 +71,10 @@ export class Initiative {
     // On one machine each replica listens before it asks all others, so one of any two sees the
     // other at once.
     const isCertain = view.expected !== undefined || isAlone;
-    if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS))
+    if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS)) {
       this.#parts.slot.start({ type: 'bootstrap' });
+      this.#warnOfClosedPorts(view);
+    }
     return blocker ?? { type: 'bootstrapping' };
   }
 
@@ -96,7 +99,10 @@ export class Initiative {
     if (this.#isOvertaken(clusterId)) this.#absence.doubt(view.nowMs);
     const outage = recoveryBlocker(view);
     const blocker = outage ? leaderless(outage) : this.#ownBlocker(isAble);
-    if (this.#isUnblocked(blocker, SETTLE_MS)) this.#goOnAlone();
+    if (this.#isUnblocked(blocker, SETTLE_MS)) {
+      this.#goOnAlone();
+      this.#warnOfClosedPorts(view);
+    }
     return blocker ?? leaderless({ type: 'recovers', address: own.address });
   }
 
@@ -108,6 +114,16 @@ export class Initiative {
       'the other voter is gone for good. This replica has all its writes, and continues as the ' +
       'only voter. Start another replica for redundancy';
     environment.log('warn', text);
+  }
+
+  /** A firewall that rejects connections looks like a process without a replica. */
+  #warnOfClosedPorts({ neighbors, expected }: BootstrapView): void {
+    const { environment, search } = this.#parts;
+    const closed = neighbors.filter((one) => isVacant(one) && search.listing.has(one.address));
+    if (closed.length === 0 || expected !== undefined) return;
+    const text = `no replica listens at ${named(closed.map(({ address }) => address))}`;
+    const remedy = 'If one does, open its port in the firewall: there may be two clusters now';
+    environment.log('warn', `${text}, so this one has not waited any longer. ${remedy}`);
   }
 
   #stance(): Stance {

@@ -56,7 +56,8 @@ export function outageOf(responses: readonly OfferResponse[], clusterId?: string
       ? { type: 'led', address: leader }
       : { type, address };
   }
-  if (survivors.some((one) => canBeElected(one, survivors))) return { type: 'electing' };
+  const candidate = survivors.find((one) => canBeElected(one, survivors));
+  if (candidate !== undefined) return { type: 'electing', address: candidate.address };
   const voters = survivors.find(({ node }) => node?.electorates)?.node?.electorates?.flat() ?? [];
   const missing = voters.filter((voter) => !survivors.some((one) => isVoter(one, voter)));
   const names = new Set(missing.map(({ id, address }) => `${id} at ${address}`));

@@ -11,7 +11,8 @@ export type Wait =
   /** The leader sends its reason as a sentence. */
   | { readonly type: 'placing' | 'discovery-fails'; readonly reason: string }
   | { readonly type: 'leaderless'; readonly clusterId: string; readonly outage: Outage }
-  | { readonly type: 'restored' | 'copy' | 'unlisted' | 'yields'; readonly address: string }
+  | { readonly type: 'restored' | 'outlived' | 'copy'; readonly address: string }
+  | { readonly type: 'unlisted' | 'yields'; readonly address: string }
   | { readonly type: 'same-address'; readonly id: string; readonly address: string }
   | { readonly type: 'too-few'; readonly running: number; readonly expected: number }
   | {
@@ -23,8 +24,8 @@ export type Wait =
 
 /** Why a replica has no leader, although its cluster exists. */
 export type Outage =
-  | { readonly type: 'led' | 'starting' | 'other-cluster' | 'recovers'; readonly address: string }
-  | { readonly type: 'electing' }
+  | { readonly type: 'led' | 'starting' | 'other-cluster'; readonly address: string }
+  | { readonly type: 'electing' | 'recovers'; readonly address: string }
   | LostMajority;
 
 export interface Silent extends Partial<OfferFailure> {
@@ -94,6 +95,11 @@ export function waitsFor(wait: Readiness): string {
         `${wait.address} belongs to a restored cluster, which may have replaced this replica's ` +
         'cluster'
       );
+    case 'outlived':
+      return (
+        `${wait.address} belongs to another cluster, which may have begun while this replica was ` +
+        'down. If so, back this store up if you need its data, and then delete it'
+      );
     case 'copy':
       return (
         `${wait.address} runs on a copy of this replica's store: stop the replica at that ` +
@@ -141,7 +147,7 @@ function describeOutage(outage: Outage, none: string): string {
     case 'other-cluster':
       return `${none}, and ${outage.address} belongs to another cluster`;
     case 'electing':
-      return `${none} yet: a majority of the voters is running, and is electing one`;
+      return `${none} yet: a majority of the voters is running, and can elect ${outage.address}`;
     case 'recovers':
       return `${none}: the majority is lost, and ${outage.address} is about to recover it`;
     case 'lost-majority':
@@ -184,7 +190,8 @@ function listOf(silent: readonly Silent[]): string {
   return named(silent.map((one) => one.address + (one.reason ? ` (${one.reason})` : '')));
 }
 
-function named(texts: readonly string[]): string {
+/** Lists the first few texts. */
+export function named(texts: readonly string[]): string {
   const more = texts.length - MAX_NAMED;
   return texts.toSorted().slice(0, MAX_NAMED).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

@@ -61,13 +61,14 @@ export class Replica {
   #placement: Placement | undefined;
   #placedAtMs: number;
   #hadOthersAtMs = -Infinity;
-  #hadLeader = false;
+  /** Since when the replica has known no leader; undefined while it knows one. */
+  #leaderlessSinceMs: number | undefined;
   #cancelTimer: () => void = () => undefined;
 
   constructor(settings: ReplicaSettings, host: ReplicaHost) {
     this.#settings = settings;
     this.#host = host;
-    this.#startedAtMs = this.#placedAtMs = host.environment.now();
+    this.#startedAtMs = this.#placedAtMs = this.#leaderlessSinceMs = host.environment.now();
     this.#slot = new NodeSlot(host, (error) => this.fail(error));
     this.#notices = new Notices(host.environment);
     this.#search = new Search(settings, host, {
@@ -274,7 +275,8 @@ export class Replica {
   }
 
   get #isCalm(): boolean {
-    return this.#phase.type === 'ready' && this.#placement?.waitsFor === '' && this.#hadLeader;
+    const isLed = this.#leaderlessSinceMs === undefined;
+    return this.#phase.type === 'ready' && this.#placement?.waitsFor === '' && isLed;
   }
 
   #advance(nowMs: number): void {
@@ -291,16 +293,16 @@ export class Replica {
     }
     const survey = this.#cluster.isSurveying ? this.#cluster.survey() : undefined;
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
+    this.#leaderlessSinceMs = hasLeader ? undefined : (this.#leaderlessSinceMs ?? nowMs);
     this.#initiative.tick(hasLeader);
     const wait = hasLeader ? undefined : (survey ?? this.#actWithoutLeader());
     const phase = this.#phase;
     if (wait !== undefined && phase.type === 'ready')
-      this.#notices.lacksLeader(waitsFor(wait), nowMs - this.#placedAtMs);
+      this.#notices.lacksLeader(waitsFor(wait), nowMs - (this.#leaderlessSinceMs ?? nowMs));
     if (phase.type === 'leaving') this.#endIfDue(phase.handOver);
     else if (phase.type === 'waiting') this.#wait(wait);
     else if (phase.type === 'ready' && !this.#cluster.isSurveying)
       this.#slot.remember(this.clusterId);
-    this.#hadLeader = hasLeader;
   }
 
   #responded(response: OfferResponse): boolean {

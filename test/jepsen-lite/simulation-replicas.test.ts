@@ -120,3 +120,38 @@ test('[REPLICA-77] the survivor of two goes on only if the other store cannot re
   };
   assert.deepEqual([await lose(true), await lose(false)], [undefined, 1]);
 });
+
+const SELF_HEALING = { isEphemeral: true, manualRecovery: false };
+
+test('[REPLICA-121] a release that crashes costs a single replica nothing', async () => {
+  const release = { surge: 1, crashMs: 1_000, minReadyMs: 5_000, rollbackMs: 20_000 };
+  const changes = [{ type: 'badRelease', ...release } as const];
+  const { situations } = await passes(1, calm(changes, { size: 1, isEphemeral: false }));
+  assert.deepEqual([situations['resumed']! > 0, situations['majorityLost']], [true, undefined]);
+});
+
+test('[REPLICA-122] two of three persistent stores serve after a stop and a crash', async () => {
+  const { situations } = await passes(1, calm([{ type: 'reboot' }], { isEphemeral: false }));
+  assert.deepEqual([situations['voteKept'], situations['majorityLost']], [1, undefined]);
+});
+
+test('[REPLICA-123] a survivor recovers by itself, and the lost stores join it', async () => {
+  for (const staysListed of [false, true]) {
+    const lost = { type: 'disaster', survivors: 1, staysListed } as const;
+    const { situations } = await passes(1, calm([lost], SELF_HEALING));
+    const { recover, majorityLost, bootstrappedAgain } = situations;
+    assert.deepEqual([recover, majorityLost, bootstrappedAgain], [1, undefined, undefined]);
+  }
+});
+
+test('[REPLICA-124] [REPLICA-125] a first start gets past its obstacles', async () => {
+  for (const obstacle of ['blindReplica', 'oldProcesses'] as const) {
+    const steps = [{ change: { type: 'create', obstacle } as const, faultsMs: 0 }];
+    assert.equal((await passes(1, { ...PLAIN, ...SELF_HEALING, steps })).situations[obstacle], 1);
+  }
+});
+
+test('[REPLICA-125] stores that return too late do not serve beside a new cluster', async () => {
+  const { situations } = await passes(168);
+  assert.equal(situations['outlived'], 2);
+});

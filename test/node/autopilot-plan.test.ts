@@ -148,3 +148,60 @@ test('[REPLICA-13] a dead third voter goes only if the other two can heal', () =
   assert.deepEqual(plan(three, EPHEMERAL).voters, ['v1', 'v2']);
   assert.deepEqual(plan(three, PERSISTENT).voters, ['v1', 'v2', 'v3']);
 });
+
+/** A replica that started so many seconds ago, and was ready a second later. */
+const aged = (id: string, seconds: number, more: Partial<Candidate> = {}) =>
+  replica(id, { uptimeMs: seconds * 1_000, readyMs: (seconds - 1) * 1_000, ...more });
+
+function votersOf(policy: typeof EPHEMERAL, ...replicas: (string | Candidate)[]): string {
+  const all = replicas.map((one) => (typeof one === 'string' ? replica(one) : one));
+  return plan(all, policy).voters.toSorted().join();
+}
+
+test('[REPLICA-121] a vacated vote goes to a proven replica before any zone or role', () => {
+  const others = ['v2', 'v3', aged('s1', 10, { zone: 'other' })];
+  assert.equal(planned(leaving('v1'), ...others, 'p1'), 'v1,v2,v3 | p1,s1 | p1');
+  assert.equal(votersOf(EPHEMERAL, leaving('v1'), ...others, 's2'), 's2,v2,v3');
+  assert.equal(votersOf(EPHEMERAL, leaving('v1'), ...others), 's1,v2,v3');
+  // The old spare has not got the data in time.
+  assert.equal(votersOf(EPHEMERAL, replica('v1', { state: 'late' }), ...others, 'p1'), 's1,v2,v3');
+  const young = [aged('v2', 30), aged('v3', 30), aged('s1', 5, { zone: 'other' }), aged('s2', 30)];
+  assert.equal(votersOf(EPHEMERAL, leaving('v1'), ...young), 's2,v2,v3');
+});
+
+test('[REPLICA-121] new replicas add no vote that their crash would miss', () => {
+  for (const policy of [EPHEMERAL, PERSISTENT]) {
+    assert.equal(votersOf(policy, 'v1', aged('s1', 59)), 'v1');
+    assert.equal(votersOf(policy, 'v1', aged('s1', 61)), 's1,v1');
+    assert.equal(votersOf(policy, aged('v1', 5), aged('s1', 3)), 'v1');
+    assert.equal(votersOf(policy, 'v1', aged('s1', 9), aged('s2', 9)), 'v1');
+    assert.equal(votersOf(policy, 'v1', leaving('v2'), aged('s1', 9)), 'v1');
+    assert.equal(votersOf(policy, leaving('v1'), aged('s1', 9)), 's1');
+  }
+  assert.equal(votersOf(EPHEMERAL, 'v1', 'v2', aged('s1', 9)), 's1,v1,v2');
+  assert.equal(votersOf(PERSISTENT, 'v1', 'v2', aged('s1', 9)), 'v1,v2');
+  assert.equal(votersOf(EPHEMERAL, 'v1', leaving('v2'), aged('v3', 9)), 'v1');
+});
+
+test('[REPLICA-121] replicas that begin together vote at once', () => {
+  assert.equal(votersOf(EPHEMERAL, aged('v1', 5), aged('s1', 4.5)), 's1,v1');
+  assert.equal(votersOf(PERSISTENT, aged('v1', 9), aged('s1', 6), aged('s2', 3)), 's1,s2,v1');
+  // Ages that differ by the delay of an offer do not take the vote back.
+  assert.equal(votersOf(EPHEMERAL, aged('v1', 5), aged('v2', 3.9)), 'v1,v2');
+});
+
+test('[REPLICA-122] a stopping voter on a persistent store keeps a vote that nobody takes', () => {
+  const excused = (policy: typeof EPHEMERAL, ...all: Candidate[]) => plan(all, policy).excused;
+  const three = [replica('v1'), replica('v2'), leaving('v3')];
+  assert.equal(votersOf(PERSISTENT, ...three), 'v1,v2,v3');
+  assert.deepEqual(excused(PERSISTENT, ...three), ['v3']);
+  assert.deepEqual([votersOf(EPHEMERAL, ...three), excused(EPHEMERAL, ...three)], ['v1,v2', []]);
+  assert.equal(votersOf(PERSISTENT, ...three, aged('s1', 3)), 's1,v1,v2');
+  assert.deepEqual(excused(PERSISTENT, ...three, replica('p1')), []);
+  // In a rolling restart the one that has returned is new.
+  assert.equal(votersOf(PERSISTENT, 'v1', aged('v2', 5), leaving('v3')), 'v1,v2,v3');
+  assert.equal(votersOf(PERSISTENT, 'v1', leaving('v2'), leaving('v3')), 'v1');
+  assert.deepEqual(excused(PERSISTENT, ...['v1', 'v2', 'v3'].map(leaving)), []);
+  const unwell = replica('v2', { state: 'quiet' });
+  assert.deepEqual(excused(PERSISTENT, replica('v1'), unwell, leaving('v3')), []);
+});

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bootstrapBlocker, type BootstrapView } from '../../src/replica/bootstrap-rule.ts';
-import type { Neighbor } from '../../src/replica/neighbors.ts';
+import { recordResult, type Neighbor } from '../../src/replica/neighbors.ts';
 import { waitsFor } from '../../src/replica/readiness.ts';
 import type { OfferResponse } from '../../src/transport/index.ts';
 
@@ -63,4 +63,30 @@ test('[REPLICA-76] on one machine a free port has responded, if enough replicas 
   assert.equal(obstacle({ expected: 1 }, free), 'none');
   assert.equal(obstacle({ expected: 2 }, free), '1 of the 2 expected replicas are running');
   assert.equal(obstacle({ expected: 2 }, free, neighbor('d:1')), 'none');
+});
+
+const CLOSED = { reason: 'ECONNREFUSED', isRejected: false, isVacant: true };
+
+/** An address with these results, of which the last has just come. */
+function polled(everyMs: number, ...results: NonNullable<Neighbor['result']>[]): Neighbor {
+  const one = { ...neighbor('c:1'), result: undefined };
+  for (const [i, result] of results.entries()) {
+    one.askedAtMs = NOW_MS - (results.length - 1 - i) * everyMs;
+    recordResult(one, result);
+  }
+  return one;
+}
+
+test('[REPLICA-125] a port that has been closed for long enough has no replica', () => {
+  const patient = { vacantAfterMs: 10_000 };
+  const closed = (count: number) => Array.from({ length: count }, () => CLOSED);
+  assert.equal(obstacle(patient, polled(1_000, ...closed(11))), 'none');
+  assert.match(obstacle(patient, polled(1_000, ...closed(10))), /closed for 10 s counts as no/);
+  assert.match(obstacle({}, polled(1_000, ...closed(99))), /must list only replicas/);
+  const wasOpen = polled(1_000, ...closed(20), neighbor('c:1').result!, ...closed(10));
+  assert.match(obstacle(patient, wasOpen), /may exist at c:1/);
+  assert.match(obstacle(patient, polled(6_000, ...closed(11))), /may exist at c:1/);
+  const renamed = { ...CLOSED, isRejected: true, differsIn: 'clusterName' } as const;
+  const rejects = polled(1_000, ...closed(20).map(() => renamed));
+  assert.match(obstacle(patient, rejects), /cannot change clusterName: roll it back/);
 });

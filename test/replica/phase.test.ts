@@ -106,6 +106,7 @@ test('[REPLICA-120] each wait has a sentence of its own, and only readiness has 
     leaderless: 0,
     abstains: 0,
     restored: 0,
+    outlived: 0,
     copy: 0,
     unlisted: 0,
     yields: 0,
