@@ -81,8 +81,6 @@ export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<vo
     // they wait beside an empty one, until they are deleted.
     orchestrator.hold(lost, undefined);
     await stage.pass(RETURN_MS);
-    const isOutlived = ({ process }: Pod): boolean =>
-      /another cluster/.test(process?.waitsFor ?? '');
     for (const pod of lost.filter(isOutlived)) {
       fleet.met('outlived');
       orchestrator.destroy(pod, false);
@@ -90,6 +88,10 @@ export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<vo
     return;
   }
   for (const pod of lost) orchestrator.destroy(pod, fleet.dice.chance(0.5));
+}
+
+function isOutlived({ process }: Pod): boolean {
+  return /another cluster/.test(process?.waitsFor ?? '');
 }
 
 export async function reboot(stage: Stage): Promise<void> {

@@ -1,6 +1,7 @@
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, StateMachine } from '../node/index.ts';
+import { isSeed, restoreFrom } from '../node/index.ts';
 import type { StoreEdit } from './contract.ts';
 import { partnersOf } from './recovery-rule.ts';
 import { markAsSpare, membershipsOf } from './stored-member.ts';
@@ -75,7 +76,9 @@ export class IdleStore {
   async #recover(recovered: RecoveredLog, clusterId: string, owner: StoreOwner): Promise<void> {
     const { machine, notes, position } = owner.newMachine();
     const membership = membershipsOf(recovered).at(-1);
-    if (membership !== undefined) {
+    if (membership !== undefined && isSeed(membership)) {
+      await restoreFrom(this.#store, machine, this.#environment);
+    } else if (membership !== undefined) {
       // The replay opens the store itself.
       await this.release();
       this.#isOpen = true;

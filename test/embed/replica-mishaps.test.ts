@@ -14,6 +14,9 @@ const pem = (name: string) => readFileSync(new URL(`${name}.pem`, FIXTURES), 'ut
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
 after(() => rmSync(directory, { recursive: true }));
 
+const own = (i: number) => ({ store: new FileLogStore({ path: join(directory, `${i}`) }) });
+const at = (host: string, address: string) => ({ listen: { host, port: 1 }, address });
+
 const logged = ({ log }: Service, pattern: RegExp) =>
   until(String(pattern), () => log.some((line) => pattern.test(line)));
 
@@ -58,7 +61,6 @@ void describe('mishaps', { concurrency: true }, () => {
 
   test('[REPLICA-122] [REPLICA-126] a voter on disk stops at once, and is missed', async () => {
     await using service = new Service({ handOver: '10m' });
-    const own = (i: number) => ({ store: new FileLogStore({ path: join(directory, `${i}`) }) });
     const nodes = await service.startMany(3, own);
     const stops = service.leader!;
     const [stays, dies] = nodes.filter((node) => node !== stops);
@@ -87,7 +89,6 @@ void describe('mishaps', { concurrency: true }, () => {
 });
 
 test('[REPLICA-125] closed ports prove nothing to a replica that hides on loopback', () => {
-  const at = (host: string, address: string) => ({ listen: { host, port: 1 }, address });
   assert.equal(vacantAfterMs('memory', at('127.0.1.1', 'web-1:1')), undefined);
   assert.equal(vacantAfterMs('memory', at('127.0.0.1', 'localhost:1')), 10_000);
   assert.ok(vacantAfterMs('file', at('0.0.0.0', '10.0.0.1:1'))! > 60_000);
