@@ -100,6 +100,17 @@ groups:
             The two clusters share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows
             the cluster of each replica. Back up one cluster, stop all its replicas, and delete their stores.
 
+      - alert: HoldfastClusterRecovered
+        expr: time() - max by (job) (holdfast_replica_recovered_timestamp_seconds > 0) < 3600
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastclusterrecovered
+          summary: 'The replicas of {{ $labels.job }} lost their majority, and may have lost writes'
+          description: >-
+            A survivor has recovered the cluster with its own data. `holdfast status` shows which writes may be lost.
+            Find out why the other replicas ended together. The alert ends an hour after the recovery.
+
       - alert: HoldfastFewVoters
         expr: max by (job) (holdfast_replicas{role="voter"}) < max by (job) (holdfast_replica_wanted_voters)
         for: 5m

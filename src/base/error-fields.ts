@@ -8,6 +8,7 @@ const REASONS = [
   'certificate-expired',
   'duplicate-key',
   'out-of-order',
+  'recovering',
   'unknown-query',
 ] as const;
 
@@ -17,6 +18,7 @@ const REASONS = [
  * - `certificate-expired`: `wrong-certificate` for a certificate or authority that has expired.
  * - `duplicate-key`: `invalid-argument` for a transaction that changes a key twice.
  * - `out-of-order`: a write did not arrive in the order of the calls. The client sends it again.
+ * - `recovering`: `locked` or `overloaded` while a recovered cluster grants no locks or jobs yet.
  * - `unknown-query`: `invalid-command` from a node whose release does not know the query.
  */
 export type ErrorReason = (typeof REASONS)[number];

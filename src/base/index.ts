@@ -44,6 +44,7 @@ export * from './options.ts';
 export * from './parsed-phrases.ts';
 export { allocateShortLived } from './slab.ts';
 export { comesFromProcess, isRejection } from './apply-errors.ts';
+export * from './recovery.ts';
 export * from './replica-status.ts';
 export * from './setting-table.ts';
 export * from './slow-link.ts';

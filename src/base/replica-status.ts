@@ -29,6 +29,16 @@ export interface ReplicaSummary {
   readonly state: ReplicaState;
 }
 
+/** The recovery that began a cluster. Dates are in ms since 1970. */
+export interface Recovery {
+  /** When the cluster was recovered. */
+  readonly date: number;
+  /** The last revision that the survivor had. Later writes are lost; all of them if this is 0. */
+  readonly keptRevision: number;
+  /** The date of the last command that the survivor had; 0 if it is unknown. */
+  readonly keptDate: number;
+}
+
 /** The role of one replica, and its view of the cluster. */
 export interface ReplicaStatus {
   readonly role: ReplicaRole;
@@ -41,6 +51,8 @@ export interface ReplicaStatus {
   readonly wantedVoters: number;
   /** On the leader: all replicas. Elsewhere: the members, as the leader last reported them. */
   readonly replicas: readonly ReplicaSummary[];
+  /** Present if the cluster began with a recovery, after an earlier one had lost its majority. */
+  readonly recovery?: Recovery;
 }
 
 /** A status carries the readiness as its sentence, which is empty only for a ready replica. */

@@ -57,6 +57,7 @@ export {
   type ReplicaState,
   type ReplicaStatus,
   type ReplicaSummary,
+  type Recovery,
   type StateDifference,
   type StateGroup,
   type ErrorFields,

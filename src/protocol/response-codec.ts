@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes responses: version, tag, id, fields, and the payload last, as in requests.
  */
-import type { Outcome } from '../base/index.ts';
+import { recoveryIn, type Outcome } from '../base/index.ts';
 import {
   ByteReader,
   ByteWriter,
@@ -346,7 +346,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
     ...(near.length === 0 ? {} : { nearLimits: near }),
     ...(dropped.length === 0 ? {} : { droppedMachines: dropped }),
     ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
-    ...(replica && { replica }),
+    ...(replica && { replica: { ...replica, ...recoveryIn(status.clusterId) } }),
     ...(blockedLoop === '' ? {} : { blockedLoop }),
   };
 }

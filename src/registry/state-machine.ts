@@ -7,6 +7,7 @@ import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { raiseLevel } from './level-upgrade.ts';
 import type { RegistryContext, RegistryOptions } from './node-contract.ts';
 import { runQuery } from './query.ts';
+import { beginHold, type HeldState } from './recovery-hold.ts';
 import { RegistryView } from './registry-view.ts';
 import { ResultPool } from './result-pool.ts';
 import { NO_SESSION } from './schema/basics.ts';
@@ -224,6 +225,11 @@ export class RegistryStateMachine {
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const restorer = this.restorer();
     return drain(chunks, (chunk) => restorer.push(chunk)).then(() => restorer.finish());
+  }
+
+  /** Prepares a survivor's state for `beginAt`. No node may run on this machine. */
+  beginHold(): HeldState {
+    return beginHold(this.#current.state);
   }
 
   /** See `StateMachine.beginAt`: revisions and fencing tokens continue at `index` or above. */

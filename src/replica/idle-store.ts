@@ -1,6 +1,6 @@
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
-import type { Environment, LogNoteKeeper, NodeId, StateMachine } from '../node/index.ts';
+import type { Environment, LogNoteKeeper, NodeId, Survivor } from '../node/index.ts';
 import { isSeed, restoreFrom } from '../node/index.ts';
 import type { StoreEdit } from './contract.ts';
 import { partnersOf } from './recovery-rule.ts';
@@ -14,10 +14,8 @@ export interface StoreOwner {
   readonly skipEntries?: readonly string[] | undefined;
   /** Returns an empty state machine of the kind that the replica's nodes run. */
   readonly newMachine: () => {
-    readonly machine: StateMachine;
+    readonly machine: Survivor['machine'];
     readonly notes: Pick<LogNoteKeeper, 'read'>;
-    /** The revision, and the cluster time of the last command. */
-    readonly position: () => { readonly revision: number; readonly time: number };
   };
 }
 
@@ -74,7 +72,7 @@ export class IdleStore {
   }
 
   async #recover(recovered: RecoveredLog, clusterId: string, owner: StoreOwner): Promise<void> {
-    const { machine, notes, position } = owner.newMachine();
+    const { machine, notes } = owner.newMachine();
     const membership = membershipsOf(recovered).at(-1);
     if (membership !== undefined && isSeed(membership)) {
       await restoreFrom(this.#store, machine, this.#environment);
@@ -84,11 +82,9 @@ export class IdleStore {
       this.#isOpen = true;
       await replayStore(this.#store, machine, this.#environment, notes, owner.skipEntries);
     }
-    const { revision, time } = position();
     const { id, address, clusterName } = owner;
     const own = { id: id as NodeId, member: { address, storeId: recovered.storeId }, machine };
-    const highest = Math.max(revision, recovered.lastIndex);
-    const old = { clusterName, clusterId, membership, highest, time };
+    const old = { clusterName, clusterId, membership, lastIndex: recovered.lastIndex };
     await beginSuccessor(this.#store, { ...own, ...old }, this.#environment);
   }
 }

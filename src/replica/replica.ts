@@ -2,7 +2,13 @@
  * One of many identical processes. It finds its cluster or bootstraps one, offers itself to the
  * leader, and runs a node while the leader wants it as a member.
  */
-import { HoldfastError, messageOf, handOverLateMs, STOP_STEP_MS } from '../base/index.ts';
+import {
+  HoldfastError,
+  messageOf,
+  handOverLateMs,
+  recoveryIn,
+  STOP_STEP_MS,
+} from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
@@ -126,6 +132,7 @@ export class Replica {
       otherCluster: this.#notices.otherCluster,
       wantedVoters: this.#placement?.wantedVoters ?? voters,
       replicas,
+      ...recoveryIn(this.clusterId),
     };
   }
 

@@ -5,6 +5,7 @@ export { abortDetached, bindContext, callGuarded, publishGuarded, unawaited } fr
 export { type ClockSources, MachineClock, machineClock } from './machine-clock.ts';
 export { elapsedMs, readClocks, type ClockReading } from './clock-reading.ts';
 export { processMemory, usedHeapBytes, type ProcessMemory } from './process-memory.ts';
+export { recoveryNote } from './recovery-note.ts';
 export {
   clearTimeout,
   dateNow,

@@ -433,6 +433,24 @@ tests:
         eval_time: 90s
         exp_samples: [{ labels: '{alertname="HoldfastTwoClusters"}', value: 1 }]
 
+  - name: HoldfastClusterRecovered ends after an hour
+    interval: 1m
+    input_series:
+      - {
+          series: 'holdfast_replica_recovered_timestamp_seconds{job="holdfast",instance="a"}',
+          values: '0x4 300x70',
+        }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="HoldfastClusterRecovered"}', value: 1 }]
+      - expr: *firing
+        eval_time: 66m
+        exp_samples: []
+
   - name: HoldfastFewVoters waits for a deploy to end
     interval: 15s
     input_series:

@@ -121,6 +121,8 @@ async function recoversAndAdmitsAll(): Promise<void> {
   await replicas.until(/kept/, 'get', 'k', '--endpoints', returning);
   await replicas.until(/needs no recovery/, 'recover', '--abandon', old);
   assert.equal(await replicas.clusterId(), successor);
+  await replicas.until(/warning: .* was recovered at .* between revision \d+ /, 'status');
+  await replicas.until(/"keptRevision": ?\d{16}/, 'status', '-w', 'json');
 }
 
 async function keepsAccessClosed(): Promise<void> {

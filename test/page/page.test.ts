@@ -106,6 +106,8 @@ test('[REPLICA-54] the headline names another cluster, a spare, and a lack of vo
   assert.equal(title({ otherCluster: 'x' }), 'bad: Two clusters');
   assert.equal(title({ waitsFor: 'x' }), 'warn: a is not ready');
   assert.equal(title({}, { isSpare: true, nodes: [] }), 'good: a is a spare');
+  assert.equal(title({ recovery: 'x' }), 'warn: The cluster was recovered');
+  assert.equal(title({ recovery: 'x', otherCluster: 'x' }), 'bad: Two clusters');
 });
 
 test('[PAGE-2] each session in a queue says why it waits', () => {

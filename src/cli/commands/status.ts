@@ -1,7 +1,8 @@
 /** The command status: the health of a cluster, and the problems of each node. */
 import type { Command } from 'commander';
-import { messageOf, oneLine } from '../../base/index.ts';
+import { messageOf, oneLine, type Recovery } from '../../base/index.ts';
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
+import { recoveryNote } from '../../system/index.ts';
 import { isSpare, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
 import { clientTarget, durationOption, loginTarget } from '../context.ts';
 import { rejected } from '../exit.ts';
@@ -55,6 +56,7 @@ interface ReplicaFields {
   readonly state: string | null;
   readonly waitsFor: string | null;
   readonly otherCluster: string | null;
+  readonly recovery?: Recovery;
 }
 
 /**
@@ -70,6 +72,7 @@ function replicaOf({ status, listed }: StatusRow): ReplicaFields | undefined {
     state: listed?.state ?? null,
     waitsFor: status?.replica?.waitsFor || null,
     otherCluster: status?.replica?.otherCluster || null,
+    ...(status?.replica?.recovery && { recovery: status.replica.recovery }),
   };
 }
 
@@ -216,6 +219,8 @@ function statusTable(endpoints: readonly StatusRow[]): string {
  */
 function printTable(rows: readonly StatusRow[]): void {
   printText(statusTable(rows));
+  const losses = rows.map(({ status }) => recoveryNote(status?.replica?.recovery, Date.now()));
+  for (const loss of new Set(losses)) if (loss) process.stderr.write(`warning: ${loss}\n`);
   for (const { status } of rows) {
     const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
     const failed = status?.machines?.filter(({ migrationFailed }) => migrationFailed);

@@ -45,7 +45,7 @@ export class WorkedQueue {
   };
 
   /** Returns the request for the next command, if there is a reason to ask. */
-  takeRequest(session: WorkerSession): WantedJobs | undefined {
+  takeRequest(session: WorkerSession, mayClaim: boolean): WantedJobs | undefined {
     const { name: queue, concurrency, policy } = this.settings;
     const count = concurrency - this.running;
     // A schedule also asks while it is busy, because its dates fire then.
@@ -54,7 +54,7 @@ export class WorkedQueue {
     this.cancelTimers();
     return {
       queue,
-      count,
+      count: mayClaim ? count : 0,
       policy: this.#session === session ? undefined : policy,
       plan: this.#plan,
     };

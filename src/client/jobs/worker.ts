@@ -5,6 +5,7 @@
 import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
+import { isHeldBack } from '../link/errors.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
 import { decodeResult, explainLevel, sendAtLevel } from './host.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
@@ -13,6 +14,8 @@ import { Run } from './run.ts';
 import { WorkedQueue } from './worked-queue.ts';
 
 const RETRY = { firstMs: 50, maxMs: 2_000 };
+/** The pause between two claims during the hold after a recovery. */
+const HOLD_POLL_MS = 1_000;
 /** The most results in one command, so that their errors fit into it. */
 const MAX_ENDED = 250;
 /** How long a stopping worker without results waits for the cluster, twice. */
@@ -43,6 +46,8 @@ export class JobWorker {
   #isInDoubt = false;
   /** Whether the node rejects claims. One that has diverged still takes results without them. */
   #isRejected = false;
+  /** Whether a recovered cluster has held claims back. The next command does all but claim. */
+  #isHeldBack = false;
   #pumping: Promise<void> | undefined;
   #cancelPump: (() => void) | undefined;
   #stopping: Promise<void> | undefined;
@@ -145,6 +150,10 @@ export class JobWorker {
         [failures, rejectedAtMs] = [0, Infinity];
       } catch (error) {
         for (const queue of this.#queues.values()) queue.markDue();
+        if (isHeldBack(error) && !this.#isHeldBack) {
+          this.#isHeldBack = true;
+          continue;
+        }
         const isFinal = this.node === '' && FINAL.has((error as HoldfastError).code);
         rejectedAtMs = isFinal ? Math.min(rejectedAtMs, environment.now()) : Infinity;
         if (this.#stopping === undefined && environment.now() - rejectedAtMs >= GIVE_UP_MS) {
@@ -189,7 +198,7 @@ export class JobWorker {
     const isLeaving = this.#stopping !== undefined && !this.#hasLeft;
     const onlyReports = this.#stopping || (this.#isRejected && this.#ended.length > 0);
     const queues = onlyReports ? [] : Array.from(this.#queues.values());
-    const wants = queues.flatMap((queue) => queue.takeRequest(session) ?? []);
+    const wants = queues.flatMap((queue) => queue.takeRequest(session, !this.#isHeldBack) ?? []);
     const ended = this.#ended.slice(0, MAX_ENDED);
     if (wants.length + ended.length === 0 && !isLeaving && !this.#isInDoubt) return undefined;
     const holds = this.#isInDoubt
@@ -213,12 +222,14 @@ export class JobWorker {
     this.#ended.splice(0, command.ended.length);
     this.#isInDoubt = false;
     this.#isRejected &&= command.wants.length === 0;
+    const retry = this.#isHeldBack && { nextInMs: HOLD_POLL_MS };
+    this.#isHeldBack = false;
     this.#hasLeft ||= command.isLeaving === true;
     for (const [i, claims] of (decodeResult(payload) as JobClaims[]).entries()) {
       const queue = this.#queues.get(command.wants[i]!.queue)!;
       const { name } = queue.settings;
       try {
-        if (this.#stopping === undefined) queue.received(claims, session, revision);
+        if (!this.#stopping) queue.received({ ...claims, ...retry }, session, revision);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
         this.#warn(`wait ${name}`, `${text}. The worker retries automatically`);

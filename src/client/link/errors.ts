@@ -99,6 +99,12 @@ export const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'timeout',
 ]);
 
+/** Whether the cluster has rejected a call only because of the hold after a recovery. */
+export function isHeldBack(error: unknown): boolean {
+  if (!(error instanceof HoldfastError) || error.fields?.reason !== 'recovering') return false;
+  return error.code === 'overloaded' && error.outcome === 'not-applied';
+}
+
 export function registryClosed(): HoldfastError {
   return new HoldfastError('closed', 'the registry is closed: use a new client');
 }

@@ -1,4 +1,6 @@
+import { HoldfastError } from '../../base/index.ts';
 import { queueKey, type LockMode, type QueueEntryRef } from '../../registry/schema/index.ts';
+import { isHeldBack } from '../link/errors.ts';
 import type { WatchAttachment, WatchResponse } from '../link/link.ts';
 import type { ForeignDeadline } from '../sessions/foreign-deadline.ts';
 import { pause, type WaitEnd } from '../time/waiting.ts';
@@ -37,6 +39,31 @@ const QUERY_TIMEOUT_MS = 5_000;
 const TRUST_NODE_MS = 10_000;
 /** The pause between two queries for a held lock whose watch the node has no room for. */
 const POLL_MS = 1_000;
+/** The longest pause between two attempts to join a queue during the hold after a recovery. */
+const HOLD_POLL_MS = 500;
+
+/**
+ * Repeats `join` while a recovered cluster holds it back, up to the time `untilMs`. The pauses are
+ * outside the client's queue of writes, so its other writes go on.
+ */
+export async function afterHold<T>(
+  { environment }: RegistryCalls,
+  join: () => Promise<T>,
+  untilMs: number,
+  end: WaitEnd,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await join();
+    } catch (error) {
+      if (!isHeldBack(error)) throw error;
+      const leftMs = untilMs - environment.now();
+      if (leftMs <= 0) throw new HoldfastError('lock-timeout', (error as Error).message);
+      await pause(Math.min(leftMs, HOLD_POLL_MS), environment, end.signal);
+      end.throwIfEnded();
+    }
+  }
+}
 
 /**
  * Waits until a queue entry is granted the lock, and returns a revision at which it held the lock.

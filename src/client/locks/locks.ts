@@ -10,6 +10,7 @@ import { type Claim, LockClaims } from './lock-claims.ts';
 import { queuedToken } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
 import {
+  afterHold,
   type HeldEntry,
   type QueueEntry,
   type Queued,
@@ -83,7 +84,7 @@ export class Locks implements HoldHost {
       const claim =
         this.claims.enterNow(name, acting.session) ??
         (await this.#enter(name, acting, this.deadlineOf(request), end));
-      const queued = await this.#enqueue(name, acting, request, end, claim);
+      const queued = await this.#enqueue(name, acting, request, end, claim, begunAtMs);
       if (!queued.held) this.#limitWait(queued, request, begunAtMs, end);
       try {
         const revision = queued.held ? queued.revision : await untilHeld(this.#calls, queued, end);
@@ -351,27 +352,29 @@ export class Locks implements HoldHost {
     request: LockRequest,
     end: WaitEnd,
     claim: Claim,
+    begunAtMs: number,
   ): Promise<Queued> {
     const calls = this.#calls;
-    const { options, terms, metadata } = request;
-    const deadline = { deadlineMs: this.deadlineOf(request).deadlineMs, signal: end.signal };
+    const { options, terms, metadata, waitMs = Infinity } = request;
     if (terms.delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
     const wait = options.try !== true;
     const reportsDelay = supports(calls.link.level ?? 0, 'entryDelays');
     const command = { type: 'lock', name, wait, metadata, terms, reportsDelay } as const;
     let attemptInDoubt: Prepared | undefined;
-    const propose = (): Promise<Applied> =>
-      calls.proposeAs(command, acting, deadline, false, (attempt) => {
-        attemptInDoubt = attempt;
-      });
-    try {
+    const join = (): Promise<Applied> => {
+      const deadline = { deadlineMs: this.deadlineOf(request).deadlineMs, signal: end.signal };
+      const propose = (): Promise<Applied> =>
+        calls.proposeAs(command, acting, deadline, false, (attempt) => {
+          attemptInDoubt = attempt;
+        });
+      if (acting instanceof ClientSession) return propose();
       // In a session of another client, that client may hold the lock already.
-      const { result } = await (acting instanceof ClientSession
-        ? propose()
-        : calls.after(
-            queuedToken(calls, name, acting.session, deadline).then((token) => claim.found(token)),
-            propose,
-          ));
+      const read = queuedToken(calls, name, acting.session, deadline);
+      const found = read.then((token) => claim.found(token));
+      return calls.after(found, propose);
+    };
+    try {
+      const { result } = await afterHold(calls, join, begunAtMs + waitMs, end);
       const { token, revision, held, delayMs = terms.delayMs } = resultOf(result, 'lock');
       claim.queued(token, delayMs);
       if (delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;

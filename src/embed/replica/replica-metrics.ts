@@ -25,6 +25,11 @@ export function replicaMetrics(status: ReplicaStatus, isLeader: boolean): Metric
       Number(status.otherCluster !== ''),
     ),
     gauge(
+      'holdfast_replica_recovered_timestamp_seconds',
+      'When the cluster was recovered after the loss of its majority; 0 if it never was.',
+      (status.recovery?.date ?? 0) / 1_000,
+    ),
+    gauge(
       'holdfast_replica_wanted_voters',
       'The configured number of voters: the option `voters`.',
       status.wantedVoters,

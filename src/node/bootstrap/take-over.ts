@@ -1,8 +1,9 @@
 /** Rewrites the store of a stopped node that has lost its majority, so that it can lead alone. */
-import { ancestorsOfRestored, RECOVERED_SEED } from '../../base/index.ts';
+import { ancestorsOfRestored, RECOVERED_SEED, withRecovery } from '../../base/index.ts';
 import type { LogStore, RecoveredLog } from '../../log-store/index.ts';
 import { encodeMembership, initialMembership, makeEntry } from '../../raft/index.ts';
 import type { LogIndex, Member, Membership, NodeId, Term } from '../../raft/index.ts';
+import { recoveryNote } from '../../system/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import { pacedChunks } from './initialize-cluster.ts';
@@ -41,10 +42,11 @@ export interface Survivor {
   /** The newest membership; undefined if the store has no data. */
   readonly membership: Membership | undefined;
   /** The state at the end of the log. */
-  readonly machine: StateMachine;
-  /** The highest index or revision of that state. */
-  readonly highest: number;
-  readonly time: number;
+  readonly machine: StateMachine & {
+    /** Keeps locks and jobs from new holders for `holdMs`. Returns where the state had ended. */
+    beginHold(): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
+  };
+  readonly lastIndex: number;
 }
 
 /**
@@ -55,20 +57,25 @@ export interface Survivor {
  */
 export async function beginSuccessor(
   store: LogStore,
-  { id, member, machine, time, ...old }: Survivor,
+  { id, member, machine, ...old }: Survivor,
   environment: Environment,
 ): Promise<void> {
-  const byDate = Math.floor((environment.date?.() ?? 0) * 1_000);
-  const index = Math.max(byDate, old.highest + LOST_WRITES) as LogIndex;
+  const date = environment.date?.() ?? 0;
+  const { revision, time, date: keptDate, holdMs } = machine.beginHold();
+  const recovery = { date, keptRevision: revision, keptDate };
+  const highest = Math.max(revision, old.lastIndex);
+  const index = Math.max(Math.floor(date * 1_000), highest + LOST_WRITES) as LogIndex;
   const term = termAfter(store.getMetadata().term, environment);
   const seed = { digest: RECOVERED_SEED, ancestors: ancestorsOfRestored(old.clusterId) };
   const storeIds = new Map([[id, `${member.storeId} ${index}`]]);
-  const clusterId = newClusterId(old.clusterName, storeIds, seed, index);
+  const clusterId = withRecovery(newClusterId(old.clusterName, storeIds, seed, index), recovery);
   const membership = { ...alone(old.membership, id, member), clusterId };
   const state = (await machine.beginAt?.(index, machine.snapshot())) ?? machine.snapshot();
   await store.storeMetadata({ term, votedFor: undefined });
   await store.saveSnapshot({ index, term, time, membership }, pacedChunks(state, environment));
   await store.write({ compactThrough: index });
+  const hold = `Locks and jobs wait ${Math.ceil(holdMs / 1_000)} s for their former holders to end`;
+  environment.log('warn', `${recoveryNote(recovery, date)}. ${hold}`);
 }
 
 /** Keeps the level, the versions and the settings of a membership. */

@@ -1,8 +1,9 @@
-/** Admission control for the log, while the state is nearly full or a machine has diverged. */
+/** Admission control for the log: a nearly full state, a diverged machine, a recent recovery. */
 import { bytesToByteString, HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { checkNotDiverged } from '../commands/machines.ts';
 import { REGISTRY } from '../machine-digests.ts';
+import { checkGrantsNothing, isOnHold } from '../recovery-hold.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { decodeWithin, type DecodedCommand } from '../schema/codec/command.ts';
 import { JOBS } from '../schema/job-types.ts';
@@ -48,19 +49,26 @@ function growthOfAll(
   return sum;
 }
 
-/** Returns an error if the command uses what has diverged on this node; see `MachineDigests`. */
+/**
+ * Returns an error if the command uses what has diverged on this node (see `MachineDigests`), or
+ * has to wait for the end of the hold after a recovery.
+ */
 export function checkServed(
   state: RegistryState,
   bytes: Uint8Array,
   isLeader: boolean,
 ): HoldfastError | undefined {
-  const decoded = state.machines.digests.diverged.size === 0 ? undefined : decode(state, bytes);
+  const isHeld = isOnHold(state);
+  const isUnusual = isHeld || state.machines.digests.diverged.size > 0;
+  const decoded = isUnusual ? decode(state, bytes) : undefined;
   if (decoded === undefined) return undefined;
   const { command } = decoded;
   const parts =
     command.type === 'joined' ? command.commands.map((part) => decode(state, part)) : [decoded];
   for (const part of parts) {
     if (part === undefined || state.hasResultFor(part.header)) continue;
+    const early = isHeld ? checkGrantsNothing(part.command) : undefined;
+    if (early !== undefined) return early;
     for (const machine of machinesIn(part.command)) {
       const rejection = checkNotDiverged(state, machine);
       if (rejection !== undefined) return new HoldfastError(rejection.code, rejection.message);

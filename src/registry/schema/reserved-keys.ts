@@ -23,6 +23,7 @@
  *   \0D machine                      a permanent record that such a machine was dropped
  *   \0X token                        a permanent record that an operator skipped a command or timer
  *   \0A                              the last change of permissions, and a digest of them
+ *   \0R                              the hold after a recovery; it has no kind, and only expires
  *   \0s session                      no record: the key of a session in hash trees
  *
  * When a session ends, the records that it owns are removed. The names of tables, maps and machines
@@ -49,6 +50,7 @@ export const FIRST_CLIENT_KEY: ByteString = '\x01';
 export const TREE_LOCK_KEY: ByteString = '\0h';
 export const LEVEL_KEY: ByteString = '\0L';
 export const MACHINES_KEY: ByteString = '\0V';
+export const HOLD_KEY: ByteString = '\0R';
 export const RIGHTS_KEY: ByteString = '\0A';
 /** The beginning of the keys that name dropped machines. */
 export const DROPPED_PREFIX: ByteString = '\0D';

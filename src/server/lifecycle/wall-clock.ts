@@ -74,12 +74,10 @@ export class WallClock implements LogNoteKeeper {
   }
 }
 
-/** What `replayStore` needs to replay into a registry, and the registry's position afterwards. */
+/** What `replayStore` needs to replay into a registry, which a recovery then begins with. */
 export interface RegistryReplay {
   readonly machine: RegistryStateMachine;
   readonly notes: WallClock;
-  /** The revision, and the cluster time of the last command. */
-  readonly position: () => { readonly revision: number; readonly time: number };
 }
 
 export function replayingInto(
@@ -87,5 +85,5 @@ export function replayingInto(
   environment: Environment,
 ): RegistryReplay {
   const notes = new WallClock(() => environment.date?.() ?? 0, machine);
-  return { machine, notes, position: () => machine.view };
+  return { machine, notes };
 }

@@ -66,6 +66,8 @@ export interface ReplicasView {
   readonly waitsFor: string;
   /** A warning that the discovered addresses include another cluster; '' if they do not. */
   readonly otherCluster: string;
+  /** What a recent recovery may have lost; absent without one. */
+  readonly recovery?: string;
 }
 
 export interface ReplicaView extends ReplicaSummary, Pick<NodeView, 'pageUrl'> {}

@@ -19,6 +19,15 @@ const NEARLY_FULL = 0.85;
 const FAR_BEHIND = 10_000;
 
 export function headlineOf(view: ClusterView): Headline {
+  const headline = presentHeadline(view);
+  const recovery = view.replicas?.recovery;
+  if (recovery === undefined) return headline;
+  const sentence = `${headline.sentence} Note: ${lineText(recovery)}.`;
+  if (headline.severity !== 'good') return { ...headline, sentence };
+  return { severity: 'warn', title: 'The cluster was recovered', sentence };
+}
+
+function presentHeadline(view: ClusterView): Headline {
   const { replicas } = view;
   if (replicas === undefined) return nodesHeadline(view);
   const { all, wantedVoters, waitsFor, otherCluster } = replicas;

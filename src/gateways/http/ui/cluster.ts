@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { FIRST_LEVEL } from '../../../base/index.ts';
+import { recoveryNote } from '../../../system/index.ts';
 import type { HttpNode, MemberReport } from '../http-node.ts';
 import type { Principal } from '../auth/principal.ts';
 import { partsOf } from './readable-ranges.ts';
@@ -133,7 +134,9 @@ function replicasOf(
     return { ...one, ...pageOf(one.address, own.address, socket) };
   });
   const otherCluster = own.replica.otherCluster || leader.otherCluster;
-  return { replicas: { all, wantedVoters: leader.wantedVoters, waitsFor, otherCluster } };
+  const replicas = { all, wantedVoters: leader.wantedVoters, waitsFor, otherCluster };
+  const recovery = recoveryNote(own.replica.recovery, Date.now());
+  return { replicas: { ...replicas, ...(recovery && { recovery }) } };
 }
 
 function userOf({ user, reads, hasCookie }: Principal): Pick<ClusterView, 'user'> {

@@ -1,0 +1,145 @@
+/** What holders, workers and operators see of a recovery. The tests mostly wait for the hold. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { openOperatorLink } from '../../src/embed/replica/operator-link.ts';
+import { connect, statusOf, type HoldfastNode } from '../../src/index.ts';
+import { recoveryNote } from '../../src/system/index.ts';
+import { untilWith } from '../support/until.ts';
+import { Service } from './support/replicas.ts';
+
+const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined };
+const until = untilWith({ withinMs: 100_000, everyMs: 20 });
+const DAY_MS = 24 * 3_600_000;
+
+const aborted = (signal: AbortSignal) =>
+  new Promise((resolve) => signal.addEventListener('abort', resolve));
+
+async function withRoles(service: Service, role: string, count: number): Promise<HoldfastNode[]> {
+  await until(`${count} of ${role}`, () => service.withRole(role).length === count);
+  return service.withRole(role);
+}
+
+/** Ends all other replicas as a crash does, and has the survivor recover the cluster. */
+async function recover(service: Service, survivor: HoldfastNode): Promise<void> {
+  const { clusterId } = survivor.status();
+  const others = [...service.running].filter((one) => one !== survivor);
+  await service.stop(others, { handOver: 0 });
+  const link = openOperatorLink('holdfast', undefined);
+  await until('the recovery', async () => {
+    await link.ask(survivor.address, clusterId);
+    return survivor.status().role === 'leader' && survivor.status().clusterId !== clusterId;
+  }).finally(link.close);
+}
+
+/** A client that does not follow a recovery, and so trusts its sessions until their TTL ends. */
+async function cutOffHolder(node: HoldfastNode) {
+  const { address, clusterId } = node.status();
+  const client = await connect({ endpoints: [address], clusterId });
+  const lock = await client.registry.acquire('report', {});
+  const signals: AbortSignal[] = [];
+  const queue = client.jobs.queue('mail');
+  queue.work((_, { signal }) => signals.push(signal) && aborted(signal), { lostDelay: 1 });
+  await queue.add('first');
+  const run = await until('the run', () => signals[0]);
+  return { lock, run, [Symbol.asyncDispose]: () => client.close() };
+}
+
+async function waitsForFormerHolders(): Promise<void> {
+  await using service = new Service();
+  await service.startMany(3);
+  await withRoles(service, 'voter', 3);
+  const survivor = [...service.running].find((one) => one !== service.leader)!;
+  const { registry, jobs } = survivor;
+  await using former = await cutOffHolder(service.leader!);
+  const own = await registry.acquire('own', {});
+  const ticks: number[] = [];
+  jobs.cron('tick', '* * * * * *', () => ticks.push(Date.now()));
+  const runs: [data: unknown, hasFormerEnded: boolean][] = [];
+  jobs.queue('mail').work((data) => runs.push([data, former.run.aborted]));
+  await until('the schedule', () => ticks.length > 0);
+  await registry.get('caught up');
+  await recover(service, survivor);
+
+  const taken = ['report', 'unrelated', 'own'].map(async (name) => {
+    const { token } = await registry.acquire(name, {});
+    return { token, hasFormerEnded: former.lock.signal.aborted && own.signal.aborted };
+  });
+  const elected = registry.election('leader').campaign('me');
+  const recovering = { code: 'locked', fields: { reason: 'recovering' } };
+  await assert.rejects(registry.lock('other', { try: true }), recovering);
+  await assert.rejects(registry.lock('other', { wait: 700 }), { code: 'lock-timeout' });
+  // Keys, new jobs, new schedules and new replicas do not wait, also behind waiting locks.
+  await registry.put('k', 'written');
+  await jobs.queue('mail').add('second');
+  jobs.cron('new', '0 0 1 1 *', () => undefined);
+  await jobs.runNow('new');
+  const successors = await service.startMany(2);
+  await assert.rejects(successors[0]!.registry.lock('other', { try: true }), recovering);
+  ticks.length = 0;
+
+  for (const { token, hasFormerEnded } of await Promise.all(taken)) {
+    assert.ok(hasFormerEnded);
+    assert.ok(token > Math.max(former.lock.token, own.token));
+  }
+  assert.ok((await elected).token > own.token);
+  await until('both jobs and the schedule', () => runs.length === 2 && ticks.length > 0);
+  assert.deepEqual(Object.fromEntries(runs), { first: true, second: true });
+}
+
+async function reportsTheLoss(): Promise<void> {
+  await using service = new Service();
+  const [survivor] = (await service.startMany(3)) as [HoldfastNode];
+  await withRoles(service, 'voter', 3);
+  assert.equal(survivor.status().replica!.recovery, undefined);
+  const beforeWrite = Date.now();
+  await survivor.registry.put('k', 'kept');
+  const { modRevision } = (await survivor.registry.get('k'))!;
+  await until('the survivor has it', async () => {
+    const [own] = await statusOf({ endpoints: [survivor.address] });
+    return own!.status!.revision >= modRevision;
+  });
+  await recover(service, survivor);
+  const recovery = survivor.status().replica!.recovery!;
+  assert.equal(recovery.keptRevision, modRevision);
+  assert.ok(recovery.keptDate > beforeWrite - 1_000 && recovery.keptDate < recovery.date);
+  assert.ok(recovery.date <= Date.now());
+  const note = recoveryNote(recovery, Date.now());
+  assert.match(note, RegExp(`writes acknowledged between revision ${modRevision} \\(20`));
+  assert.ok(service.log.some((line) => line.includes(`${note}. Locks and jobs wait 15 s`)));
+  assert.equal(recoveryNote(recovery, recovery.date + DAY_MS), '');
+
+  const heir = await service.start({ http: true });
+  await service.stop([survivor]);
+  assert.deepEqual(heir.status().replica!.recovery, recovery);
+  // The hold has passed to the new leader.
+  await assert.rejects(heir.registry.lock('other', { try: true }), { code: 'locked' });
+  const metric = heir.metrics().find(({ name }) => name.includes('recovered_timestamp'));
+  assert.equal(metric?.samples[0]?.value, recovery.date / 1_000);
+  const [remote] = await statusOf({ endpoints: [heir.address] });
+  assert.deepEqual(remote?.status?.replica?.recovery, recovery);
+  const page = await fetch(`http://${heir.address}/ui/cluster`);
+  assert.equal(((await page.json()) as { replicas: { recovery: string } }).replicas.recovery, note);
+}
+
+async function waitsForUnknownHolders(): Promise<void> {
+  await using service = new Service({ voters: 1 });
+  await service.startMany(3);
+  const [spare] = (await withRoles(service, 'spare', 1)) as [HoldfastNode];
+  await using former = await cutOffHolder(service.leader!);
+  await recover(service, spare);
+  assert.match(recoveryNote(spare.status().replica!.recovery, Date.now()), /all earlier data/);
+  const runs: boolean[] = [];
+  spare.jobs.queue('mail').work(() => runs.push(former.run.aborted));
+  await spare.jobs.queue('mail').add('first');
+  const { token } = await spare.registry.acquire('report', {});
+  assert.ok(former.lock.signal.aborted);
+  assert.ok(token > former.lock.token);
+  await until('the job', () => runs.length > 0);
+  assert.deepEqual(runs, [true]);
+}
+
+void describe('a recovered cluster', { concurrency: true, timeout: 200_000 }, () => {
+  void test('[REPLICA-140] [REPLICA-141] it waits for former holders', waitsForFormerHolders);
+  void test('[REPLICA-140] a spare waits for holders it never knew', LONG, waitsForUnknownHolders);
+  void test('[REPLICA-142] it reports what may be lost, also without the survivor', reportsTheLoss);
+});

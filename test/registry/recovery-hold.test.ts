@@ -1,0 +1,117 @@
+/** The hold that a survivor adds to its state, and what the recovered cluster admits meanwhile. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
+import { encodeCommand, JOBS, SnapshotImage } from '../../src/registry/index.ts';
+import type { LockTerms, RegistryCommand, SessionId } from '../../src/registry/index.ts';
+import { encodeBatch } from '../../src/registry/schema/index.ts';
+import { bytes, NONE, rejected, resultOf, Rig } from './rig.ts';
+
+const RAISE = 10_000_000;
+const HOUR_MS = 3_600_000;
+const EXCLUSIVE: LockTerms = { mode: 'exclusive', permits: 0, limit: 0, delayMs: 0 };
+const PUT = { type: 'put', key: 'k', value: NONE, ttlMs: 0, ephemeral: false } as const;
+const LOCK = { type: 'lock', name: 'new', wait: true, metadata: NONE, terms: EXCLUSIVE } as const;
+
+function cluster(level = NEWEST_LEVEL): Rig {
+  const rig = new Rig();
+  rig.raise({ level });
+  return rig;
+}
+
+function recovered(rig: Rig): Rig {
+  rig.machine.beginHold();
+  const image = new SnapshotImage();
+  image.push(rig.snapshot());
+  image.finish();
+  const successor = rig.restored(Buffer.concat([...image.seed(rig.index, RAISE).chunks()]));
+  successor.index += RAISE;
+  return successor;
+}
+
+function after(rig: Rig, ms: number): Rig {
+  rig.time += ms;
+  rig.tick();
+  return rig;
+}
+
+function encoded(command: RegistryCommand): Uint8Array {
+  const header = { session: 1 as SessionId, sequence: 0, acknowledged: 0, node: '' };
+  return encodeCommand(header, command);
+}
+
+/** The code with which the leader keeps a command out of the log. */
+function rejectionOf(rig: Rig, command: RegistryCommand = LOCK): string | undefined {
+  return rig.machine.leaderSide.reject(encoded(command))?.code;
+}
+
+function sync(count: number): RegistryCommand {
+  const request = { type: 'sync', ended: [], wants: [{ queue: 'mail', count }] };
+  return { type: 'machine', machine: JOBS, needs: 1, body: bytes(JSON.stringify(request)) };
+}
+
+function assertHoldsFor(rig: Rig, ms: number): void {
+  assert.equal(rejectionOf(after(rig, ms - 1)), 'overloaded');
+  assert.equal(rejectionOf(after(rig, 1)), undefined);
+}
+
+for (const level of [4, 5, NEWEST_LEVEL]) {
+  void test(`[REPLICA-140] at level ${level} the hold rejects grants, and nothing else`, () => {
+    const rig = recovered(cluster(level));
+    assert.equal(rejectionOf(rig, { ...LOCK, wait: false }), 'locked');
+    assert.equal(rejectionOf(rig, { ...PUT, lock: true }), 'locked');
+    assert.equal(rejectionOf(rig, { ...PUT, lock: false }), undefined);
+    assert.equal(rejectionOf(rig, sync(10)), 'overloaded');
+    assert.equal(rejectionOf(rig, sync(0)), undefined);
+    const batch = encodeBatch([encoded({ ...PUT, lock: false }), encoded(LOCK)]);
+    assert.equal(rig.machine.leaderSide.reject(batch)?.fields?.reason, 'recovering');
+    assertHoldsFor(rig.restored(rig.snapshot()), 15_000);
+  });
+
+  void test(`[REPLICA-141] at level ${level} known locks stay for their sessions' TTLs`, () => {
+    const old = cluster(level);
+    const terms = {
+      delayed: { ...EXCLUSIVE, delayMs: 5_000 },
+      shared: { ...EXCLUSIVE, mode: 'shared' },
+      permits: { ...EXCLUSIVE, mode: 'semaphore', permits: 2, limit: 2 },
+    } as const;
+    const [slow, quick] = [old.open(HOUR_MS), old.open()];
+    for (const [name, own] of Object.entries(terms)) old.token(name, slow, own);
+    old.token('brief', quick);
+    // The lost writes may have passed this lock on to its waiter.
+    old.token('passed', quick);
+    const lastToken = old.token('passed', slow);
+    // A second recovery keeps what the first has added.
+    const rig = after(recovered(recovered(old)), HOUR_MS - 1);
+    const session = rig.open();
+    const take = (name: string, own: LockTerms = EXCLUSIVE) => rig.lock(name, session, false, own);
+    assert.ok(resultOf(take('brief'), 'lock').token > lastToken);
+    for (const name of ['delayed', 'shared', 'passed']) rejected(take(name), 'locked');
+    rejected(take('permits', terms.permits), 'locked');
+    after(rig, 1);
+    for (const name of ['shared', 'passed']) resultOf(take(name), 'lock');
+    resultOf(take('permits', terms.permits), 'lock');
+    rejected(take('delayed'), 'locked');
+    after(rig, 5_000);
+    resultOf(take('delayed'), 'lock');
+  });
+}
+
+void test('[REPLICA-140] the hold lasts for the longest TTL of up to a minute', () => {
+  const old = cluster();
+  for (const ttlMs of [5_000, 40_000, HOUR_MS]) old.open(ttlMs);
+  assertHoldsFor(recovered(old), 40_000);
+});
+
+void test('[REPLICA-140] a survivor without data holds for a minute', () => {
+  const rig = recovered(new Rig());
+  rig.time = 0;
+  rig.raise();
+  assertHoldsFor(rig, 60_000);
+});
+
+void test('[REPLICA-140] a second recovery does not shorten the hold', () => {
+  const old = cluster();
+  old.open(60_000);
+  assertHoldsFor(recovered(after(recovered(old), 10_000)), 50_000);
+});
