@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { openOperatorLink } from '../../src/embed/replica/operator-link.ts';
-import { connect, statusOf, type HoldfastNode } from '../../src/index.ts';
+import { connect, statusOf, type HoldfastNode, type JobRun } from '../../src/index.ts';
 import { recoveryNote } from '../../src/system/index.ts';
 import { untilWith } from '../support/until.ts';
 import { Service } from './support/replicas.ts';
@@ -13,6 +13,8 @@ const DAY_MS = 24 * 3_600_000;
 
 const aborted = (signal: AbortSignal) =>
   new Promise((resolve) => signal.addEventListener('abort', resolve));
+
+const follows = (run: JobRun, former: JobRun) => former.signal.aborted && run.token > former.token;
 
 async function withRoles(service: Service, role: string, count: number): Promise<HoldfastNode[]> {
   await until(`${count} of ${role}`, () => service.withRole(role).length === count);
@@ -32,15 +34,15 @@ async function recover(service: Service, survivor: HoldfastNode): Promise<void> 
 }
 
 /** A client that does not follow a recovery, and so trusts its sessions until their TTL ends. */
-async function cutOffHolder(node: HoldfastNode) {
+async function cutOffHolder(node: HoldfastNode, name = 'mail', sessionTtl = 15_000) {
   const { address, clusterId } = node.status();
-  const client = await connect({ endpoints: [address], clusterId });
-  const lock = await client.registry.acquire('report', {});
-  const signals: AbortSignal[] = [];
-  const queue = client.jobs.queue('mail');
-  queue.work((_, { signal }) => signals.push(signal) && aborted(signal), { lostDelay: 1 });
+  const client = await connect({ endpoints: [address], clusterId, sessionTtl });
+  const lock = await client.registry.acquire(name, {});
+  const runs: JobRun[] = [];
+  const queue = client.jobs.queue(name);
+  queue.work((_, run) => runs.push(run) && aborted(run.signal), { lostDelay: 1, drain: 0 });
   await queue.add('first');
-  const run = await until('the run', () => signals[0]);
+  const run = await until('the run', () => runs[0]);
   return { lock, run, [Symbol.asyncDispose]: () => client.close() };
 }
 
@@ -51,16 +53,17 @@ async function waitsForFormerHolders(): Promise<void> {
   const survivor = [...service.running].find((one) => one !== service.leader)!;
   const { registry, jobs } = survivor;
   await using former = await cutOffHolder(service.leader!);
+  await using slow = await cutOffHolder(service.leader!, 'slow', DAY_MS);
   const own = await registry.acquire('own', {});
   const ticks: number[] = [];
   jobs.cron('tick', '* * * * * *', () => ticks.push(Date.now()));
-  const runs: [data: unknown, hasFormerEnded: boolean][] = [];
-  jobs.queue('mail').work((data) => runs.push([data, former.run.aborted]));
+  const runs: [data: unknown, follows: boolean][] = [];
+  jobs.queue('mail').work((data, run) => runs.push([data, follows(run, former.run)]));
   await until('the schedule', () => ticks.length > 0);
   await registry.get('caught up');
   await recover(service, survivor);
 
-  const taken = ['report', 'unrelated', 'own'].map(async (name) => {
+  const taken = ['mail', 'unrelated', 'own'].map(async (name) => {
     const { token } = await registry.acquire(name, {});
     return { token, hasFormerEnded: former.lock.signal.aborted && own.signal.aborted };
   });
@@ -84,6 +87,11 @@ async function waitsForFormerHolders(): Promise<void> {
   assert.ok((await elected).token > own.token);
   await until('both jobs and the schedule', () => runs.length === 2 && ticks.length > 0);
   assert.deepEqual(Object.fromEntries(runs), { first: true, second: true });
+  // A long TTL delays only its own lock and job.
+  assert.ok(!slow.lock.signal.aborted && !slow.run.signal.aborted);
+  await assert.rejects(registry.lock('slow', { try: true }), { code: 'locked' });
+  const [lost] = await jobs.list({ queue: 'slow' });
+  assert.ok(lost!.due >= survivor.status().replica!.recovery!.date + DAY_MS);
 }
 
 async function reportsTheLoss(): Promise<void> {
@@ -129,9 +137,9 @@ async function waitsForUnknownHolders(): Promise<void> {
   await recover(service, spare);
   assert.match(recoveryNote(spare.status().replica!.recovery, Date.now()), /all earlier data/);
   const runs: boolean[] = [];
-  spare.jobs.queue('mail').work(() => runs.push(former.run.aborted));
+  spare.jobs.queue('mail').work((_, run) => runs.push(follows(run, former.run)));
   await spare.jobs.queue('mail').add('first');
-  const { token } = await spare.registry.acquire('report', {});
+  const { token } = await spare.registry.acquire('mail', {});
   assert.ok(former.lock.signal.aborted);
   assert.ok(token > former.lock.token);
   await until('the job', () => runs.length > 0);

@@ -364,7 +364,7 @@ export class Connector {
     this.#leaderlessSince = Infinity;
     this.#lookup.close();
     this.#options.events.restored(restored.clusterId);
-    const reason = 'this client has moved to the cluster that was restored from a backup: retry';
+    const reason = 'this client has moved to the cluster that was restored or recovered: retry';
     for (const connection of this.#all) if (connection !== restored) connection.close(reason);
   }
 

@@ -1,6 +1,7 @@
 import { ResumableWatch, type ResumableWatchHost } from './resumable-watch.ts';
 import {
   HoldfastError,
+  isRecovered,
   jitteredBackoffMs,
   limitFields,
   type Backoff,
@@ -290,13 +291,14 @@ export class RetryingLink implements Link {
    */
   #restored(clusterId: string): void {
     this.#connector.level = 0;
-    const news = `the cluster was restored from a backup, as ${clusterId}`;
+    const source = isRecovered(clusterId) ? 'a surviving replica' : 'a backup';
+    const news = `the cluster was restored from ${source}, as ${clusterId}`;
     const text = `${news}: it may not include this write, so read before you repeat the write`;
     const error = new HoldfastError('connection-lost', text);
     for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
     this.#renewalLink?.close();
     for (const listener of this.#restoreListeners) listener();
-    const losses = 'its sessions and locks are lost, and so are writes that the backup lacks';
+    const losses = 'its sessions and locks are lost, and so are writes that it lacks';
     this.#options.environment.warn?.(`${news}. This client uses it from now on: ${losses}`);
   }
 
