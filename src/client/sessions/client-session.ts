@@ -212,7 +212,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   /** Ends the session because the client has moved to a restored cluster, which has no sessions. */
   lostInRestore(): void {
-    const message = `session ${this.id} ended when the cluster was restored from a backup or recovered`;
+    const message = `session ${this.id} ended: its cluster was recovered or restored from a backup`;
     this.#lose(new HoldfastError('session-expired', `${message}. ${REOPEN}`));
     this.#clock.endedOnCluster(this.id);
   }
