@@ -61,6 +61,13 @@ const bugs: readonly Mutant[] = [
     replacement: '=== digests[i] || true)',
   },
   {
+    id: 'diverged-stays',
+    breaks: "a follower that diverges in new entries never fetches the leader's state",
+    file: 'src/node/snapshots/state-repair.js',
+    text: '(isDue && this.#machine.divergedAt !== undefined)',
+    replacement: '(isDue && this.#machine.divergedAt <= raft.inheritedIndex)',
+  },
+  {
     id: 'internal-open',
     breaks: "clients may submit a state machine's internal commands",
     file: 'src/machine/hosted-machine.js',

@@ -1,7 +1,8 @@
 /**
  * The last test of a run: a follower is restarted with a machine whose `apply` was edited without a
  * new version. That node has to stop serving the machine, and other nodes keep working. From level
- * 5 on it also rejects reads of the registry, if its revisions may differ.
+ * 5 on it also rejects reads of the registry, if its revisions may differ, and then fetches the
+ * leader's state. At last the leader hands over to it, and it has to serve what the leader served.
  */
 import { HoldfastError, supports } from '../../src/base/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
@@ -17,6 +18,7 @@ import { unobserved } from './unobserved.ts';
 const COMMANDS = 40;
 /** The pause between commands. It exceeds the leader's minimum interval between result digests. */
 const PAUSE_MS = 300;
+const REPAIR_PAUSES = 200;
 const MAX_WAIT_TIMEOUTS = 1_000;
 /** The log line of a run in which the trial ran and passed. */
 export const NOTICED = 'stopped serving its edited machine';
@@ -40,17 +42,22 @@ export async function tryEditedCode(
   host.observers = { ...cluster.observersOf(host), machine: unobserved().machine };
   cluster.start(host.id, code.machines);
 
+  const { electionTimeoutMs = 1_000 } = configuration.settings;
   let broken: string | undefined = 'the calls after its restart did not end';
   let isDone = false;
   const work = async (): Promise<void> => {
     const [atLeader, { registry }] = [clients.add([leader.id]), clients.add([host.id])];
     const mayQuarantine = supports(cluster.state.levelOf(leader.id), 'netDigests');
     broken = await brokenPromise(code, atLeader, registry, mayQuarantine);
+    if (broken === undefined && mayQuarantine) {
+      const isLed = (): boolean => cluster.leader() === leader && host.node?.isStarted === true;
+      const handOver = (): Promise<void> => leader.raft.transfer(host.id);
+      broken = await lostMachine(code, atLeader, registry, isLed, handOver);
+    }
     isDone = true;
   };
   world.wake();
   void work();
-  const { electionTimeoutMs = 1_000 } = configuration.settings;
   const deadline = world.now + MAX_WAIT_TIMEOUTS * electionTimeoutMs;
   await world.runUntil(deadline, () => isDone || violations.isOver);
   if (broken === undefined) world.logged(`${world.now.toFixed(1)} ${host.id} info ${NOTICED}`);
@@ -77,6 +84,29 @@ async function brokenPromise(
     if (i === COMMANDS - 1) return 'it stopped serving the registry';
   }
   return `it still serves that machine after ${COMMANDS} commands`;
+}
+
+/** The edited node has diverged. `isLed` is false once something else has changed the leader. */
+async function lostMachine(
+  code: EditedCode,
+  { registry: atLeader, incarnation }: ReturnType<ClientNetwork['add']>,
+  atEdited: RegistryClient,
+  isLed: () => boolean,
+  handOver: () => Promise<void>,
+): Promise<string | undefined> {
+  const pause = () => new Promise<void>((resolve) => incarnation.setTimer(PAUSE_MS, resolve));
+  const isServed = async () => (await codeOf(code.query(atEdited))) === undefined;
+  for (let i = 0; !(await isServed()); i++) {
+    if (!isLed()) return undefined;
+    if (i === REPAIR_PAUSES) return "it does not fetch the leader's state";
+    await pause();
+  }
+  await codeOf(code.propose(atLeader));
+  await pause();
+  if (!isLed() || (await codeOf(handOver())) !== undefined) return undefined;
+  return (await codeOf(code.query(atEdited))) === 'wrong-version'
+    ? 'it was made the leader without the state'
+    : undefined;
 }
 
 /** Resolves to the code of the error; undefined if the call succeeds. */

@@ -122,6 +122,8 @@ const FEATURES = {
 
   /** A request of jobs is rejected if it has a field that the cluster's level lacks. */
   strictJobRequests: 6,
+  /** `acceptMachine` can skip to a revision that follows from the date. */
+  datedAccept: 6,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -77,7 +77,8 @@ export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends Backlo
    * different result for a log entry than when that entry was first applied. After this call, such
    * nodes serve the machine again, with the state that they have. If the divergence prevents a
    * program from starting, call this first in its startup, for one start only. From level 5 on,
-   * later revisions and fencing tokens are above `revision`.
+   * later revisions and fencing tokens are above `revision`. From level 6 on they are above all
+   * earlier ones: if the leader rejects keys, they follow from the date, and history is compacted.
    */
   accept(options?: CallOptions, revision?: number): Promise<void>;
 }

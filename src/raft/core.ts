@@ -86,7 +86,7 @@ export class Core {
   /** Whether a watch or a call on this node waits for commits: see `Raft.setObserved`. */
   isObserved = true;
   /** See `Raft.preferSnapshots`. */
-  snapshotUse = { sendsSnapshotFirst: false, holdsCommit: false };
+  snapshotUse = { sendsSnapshotFirst: false, holdsCommit: false, holdsLeadership: false };
   applyDelay: ApplyDelay = new ApplyDelay();
   /** The highest commit index received from a leader. It may be beyond the end of this log. */
   heardCommit: LogIndex = NO_INDEX;

@@ -48,7 +48,8 @@ export function propose(core: Core, commands: readonly Uint8Array[], time: numbe
 /** Appends a no-op entry with `mark` as its data. Returns false if this node cannot append now. */
 export function appendMark(core: Core, mark: Uint8Array, time: number): boolean {
   const { role } = core;
-  if (role.type !== 'leader' || role.retiring || role.transfer !== undefined) return false;
+  if (role.type !== 'leader') return false;
+  if ((role.retiring || role.transfer) && !core.snapshotUse.holdsLeadership) return false;
   appendOwn(core, role, 'noop', mark, time);
   role.uncommittedBytes += mark.length;
   return true;

@@ -92,7 +92,7 @@ export function tickLeader(core: Core, role: LeaderRole): void {
 
 /** Returns the ticks until the leader's next timed work: see `Raft.ticksUntilDue`. */
 export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
-  if (role.transfer !== undefined) return 1;
+  if (role.transfer !== undefined || role.retiring) return 1;
   for (const { state } of role.progress.values()) if (state.type === 'snapshot') return 1;
   const { electionTicks, heartbeatTicks } = core.options;
   const untilHeartbeat = role.lastHeartbeatTick + heartbeatTicks - core.tickCount;

@@ -124,6 +124,13 @@ export class Raft {
     return transferTargetOf(this.#core);
   }
 
+  /** On a leader that hands over, the voters that may lead next. Empty otherwise. */
+  get successors(): readonly NodeId[] {
+    const { role, membership } = this.#core;
+    if (role.type !== 'leader') return [];
+    return role.retiring ? membership.voters : role.transfer ? [role.transfer.to] : [];
+  }
+
   /**
    * On a leader, the best target for a leadership transfer: the responsive voter that could serve
    * calls soonest. Undefined if there is none.
@@ -278,6 +285,7 @@ export class Raft {
   /**
    * With `sendsSnapshotFirst` a leader starts every empty follower with a snapshot, and the node
    * must save one. With `holdsCommit` a follower's commit index advances only by a snapshot.
+   * With `holdsLeadership` a leader that hands over stays, and accepts only marks.
    */
   preferSnapshots(use: Core['snapshotUse']): void {
     this.#core.snapshotUse = use;
@@ -382,7 +390,7 @@ export class Raft {
     return (
       role.announceRoundTo !== 'nobody' ||
       role.replicationDue ||
-      role.retiring ||
+      (role.retiring && !this.#core.snapshotUse.holdsLeadership) ||
       role.reads.fresh.length > 0 ||
       isTransferReady(this.#core, role)
     );

@@ -50,7 +50,7 @@ export function flushLeader(core: Core, role: LeaderRole): void {
   }
   continueTransfer(core, role);
   // This leader's removal is committed, and the followers have now been sent the commit index.
-  if (role.retiring) giveUpLeadership(core, role);
+  if (role.retiring && !core.snapshotUse.holdsLeadership) giveUpLeadership(core, role);
 }
 
 function sendHeartbeat(

@@ -64,7 +64,7 @@ export interface LeaderReads {
 
 export interface Transfer {
   readonly to: NodeId;
-  readonly startTick: number;
+  startTick: number;
   timeoutNowSent: boolean;
 }
 

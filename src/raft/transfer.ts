@@ -17,8 +17,10 @@ export function startTransfer(core: Core, to: NodeId): TransferResult {
 }
 
 /** Whether the target holds the whole log, and has not been sent a `timeoutNowRequest` yet. */
-export function isTransferReady({ log }: Core, { transfer, progress }: LeaderRole): boolean {
-  if (transfer === undefined || transfer.timeoutNowSent) return false;
+export function isTransferReady({ log, snapshotUse }: Core, role: LeaderRole): boolean {
+  const { transfer, progress } = role;
+  if (transfer === undefined || transfer.timeoutNowSent || snapshotUse.holdsLeadership)
+    return false;
   return progress.get(transfer.to)?.match === log.lastIndex;
 }
 
@@ -51,6 +53,7 @@ export function sendTimeoutNow(core: Core, role: LeaderRole, to: NodeId): void {
 export function expireTransfer(core: Core, role: LeaderRole): void {
   const { transfer } = role;
   if (transfer === undefined) return;
+  if (core.snapshotUse.holdsLeadership) transfer.startTick = core.tickCount;
   const expired = core.tickCount - transfer.startTick >= core.options.electionTicks;
   if (expired || !core.membership.voters.includes(transfer.to)) abortTransfer(core, role);
 }

@@ -125,18 +125,17 @@ export class MachineDigests {
         ? `the leader ran Node.js ${leaders} and this one runs Node.js ${own}, which changes the ` +
           'results of functions such as `Math.pow`'
         : '`apply` depends on a clock, on randomness or on the version of Node.js';
-    const emptied = ' with an empty data directory (keep the old one)';
-    const how = supports(level, 'freshSnapshots') ? '' : emptied;
+    const repair = supports(level, 'freshSnapshots')
+      ? "this node fetches the leader's state, whose results clients have received"
+      : 'restart this node with an empty data directory (keep the old one)';
     return (
       `state machine ${machine} diverged from the leader at log index ${index}, so this node ` +
       `does not serve it. Likely causes: ${cause}; or \`apply\` was changed without a new ` +
-      '`version`. If another node serves the machine, give all nodes the same deterministic ' +
-      `code and the same Node.js, then restart this node${how}: it gets the leader's state, ` +
-      'whose results clients have received. If none does, restart with the earlier code and ' +
-      "Node.js. To keep this node's state instead, give the other nodes its code, and run " +
-      '`holdfast verify --repair --from ID` with its id. If all nodes have that state, run ' +
-      `\`holdfast machine accept ${machine}\`, or start the program once with \`await ` +
-      'node.machine(definition).accept()` before its other calls'
+      '`version`. Give all nodes the same deterministic code and the same Node.js, and give the ' +
+      `change a \`version\`. If another node serves the machine, ${repair}. If none does, ` +
+      'restart with the earlier code and Node.js, or keep the new results: if all nodes have the ' +
+      `same state, run \`holdfast machine accept ${machine}\`, or start the program once with ` +
+      '`await node.machine(definition).accept()` before its other calls'
     );
   }
 }

@@ -8,13 +8,13 @@ import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { Cluster, edited, emitting, ordersWith, right } from '../embed/support/orders.ts';
 import { Service } from '../embed/support/replicas.ts';
 
-/** A large order gets its date from the clock of the node's machine. */
+/** A large order gets its date from the node's clock, where the samples of a digest miss it. */
 function ordersAt(now: () => number) {
   return defineStateMachine({
     name: 'orders',
-    state: () => ({ asks: new StateMap<number, { amount: number; due: number }>() }),
+    state: () => ({ asks: new StateMap<number, { amount: number; due: string }>() }),
     apply({ asks }, { id, amount }: { id: number; amount: number }) {
-      asks.set(id, { amount, due: amount > 100 ? now() : 0 });
+      asks.set(id, { amount, due: amount > 100 ? `${now()}`.padEnd(65, '.') : '' });
     },
   });
 }
@@ -55,7 +55,7 @@ test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it
   const found = await runCli(['verify', '--endpoints', endpoints, '--values']);
   assert.equal(found.code, 1, found.stderr);
   assert.ok(found.stdout.includes(`\n${text}\n`), found.stdout);
-  assert.match(found.stdout, /\n\ta, b\t\{"amount":500,"due":1001\}\n\tc\t.*"due":1002\}\n/);
+  assert.match(found.stdout, /\n\ta, b\t\{"amount":500,"due":"1001.*\n\tc\t.*"due":"1002.*\n/);
   assert.match(
     found.stderr,
     /diverged: c differs from the majority: the `apply` of a state machine uses/,
@@ -80,16 +80,16 @@ const FROM = /`holdfast verify --repair --from ID` with /;
 /** The leader `a` has given a client the price 12, where `b` and `c` have computed 11. */
 async function withWrongLeader(settings = {}): Promise<Cluster> {
   const cluster = new Cluster();
-  await cluster.begin('abc', (id) => (id === 'a' ? edited : right), settings);
+  await cluster.beginStuck('abc', (id) => (id === 'a' ? edited : right), settings);
   await cluster.order(10);
-  for (const id of 'bc') assert.match(await cluster.messageOf(id), FROM);
+  for (const id of 'bc') await cluster.messageOf(id);
   return cluster;
 }
 
 test('[SM-855] [CLI-68] the operator overrules a wrong leader', async () => {
   // The edit affects only the first order, so `a` can still lead when the repair begins.
   const once = ordersWith((amount) => (amount < 100 ? 2 : 1));
-  await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? once : right));
+  await using cluster = await new Cluster().beginStuck('abc', (id) => (id === 'a' ? once : right));
   await cluster.order(10);
   for (const id of 'bc') await cluster.messageOf(id);
   const found = await verify(cluster);
@@ -107,66 +107,76 @@ test('[SM-855] [CLI-68] the operator overrules a wrong leader', async () => {
   await cluster.isHealthy([11]);
 });
 
-for (const [how, settings] of [
-  ['a clean stop', {}],
-  ['a crash', { stopTimeoutMs: 1 }],
-] as const) {
-  test(`[SM-855] [CLI-68] the wrong leader was rolled back first, by ${how}`, async () => {
-    await using cluster = await withWrongLeader(settings);
-    await cluster.restart('a', right);
-    assert.match((await verify(cluster, '--repair')).stderr, FROM);
-    await repair(cluster, '--from', 'c');
-    await cluster.isHealthy([11]);
-  });
-}
+test('[SM-855] [CLI-68] the wrong leader has crashed, and was rolled back', async () => {
+  await using cluster = await withWrongLeader({ stopTimeoutMs: 1 });
+  await cluster.restart('a', right);
+  await cluster.messageOf('a');
+  assert.match((await verify(cluster, '--repair')).stderr, FROM);
+  await repair(cluster, '--from', 'c');
+  await cluster.isHealthy([11]);
+});
 
 test('[SM-855] [CLI-68] two of three are wrong, and one of them leads', async () => {
-  await using cluster = await new Cluster().begin('abc', (id) => (id === 'c' ? right : edited));
+  const once = ordersWith((amount) => (amount < 100 ? 2 : 1));
+  await using cluster = await new Cluster().beginStuck('abc', (id) => (id === 'c' ? right : once));
   await cluster.order(10);
-  assert.match(await cluster.messageOf('c'), FROM);
-  for (const id of 'ab') await cluster.restart(id, right);
+  await cluster.messageOf('c');
   await repair(cluster, '--from', 'c');
   await cluster.isHealthy([11]);
 });
 
 test('[SM-855] [CLI-68] all three differ, and the state of the leader is kept', async () => {
   const once = ordersWith((amount) => (amount < 100 ? Math.random() : 1));
-  await using cluster = await new Cluster().begin('abc', () => once);
+  await using cluster = await new Cluster().beginStuck('abc', () => once);
   await cluster.order(10);
   const prices = await cluster.node('a').machine(right).query();
   for (const id of 'bc') await cluster.messageOf(id);
   assert.match((await verify(cluster, '--repair')).stderr, FROM);
+  await cluster.node('a').saveSnapshot();
+  for (const id of 'bc') await cluster.repaired(id, prices);
   await repair(cluster, '--from', 'a');
   await cluster.isHealthy(prices);
 });
 
 test('[SM-859] fencing tokens rise after a repair from a node with a lower revision', async () => {
-  await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? emitting : right));
+  await using cluster = await new Cluster().beginStuck(
+    'abc',
+    (id) => (id === 'a' ? emitting : right),
+    { stopTimeoutMs: 1 },
+  );
   await using client = await connect({ endpoints: cluster.endpoints, requestTimeout: '20s' });
   const token = () => client.registry.withLock('job', {}, (lock) => Promise.resolve(lock.token));
   await cluster.order(...Array.from({ length: 30 }, () => 10));
   for (const id of 'bc') await cluster.messageOf(id);
   const before = await token();
   await cluster.restart('a', right);
+  await cluster.messageOf('a');
   await repair(cluster, '--from', 'b');
   assert.ok((await token()) > before);
   await cluster.isHealthy(Array.from({ length: 30 }, () => 11));
 });
 
 test('[SM-855] [CLI-68] a repair works although no node serves keys', async () => {
-  await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? right : emitting), {
-    stopTimeoutMs: 1,
-  });
+  await using cluster = await new Cluster().beginStuck(
+    'abc',
+    (id) => (id === 'a' ? right : emitting),
+    {
+      stopTimeoutMs: 1,
+    },
+  );
   await cluster.order(10);
   for (const id of 'bc') await cluster.messageOf(id);
   await cluster.restart('a', emitting);
   await cluster.messageOf('a');
   const { code, stderr } = await verify(cluster, '--repair', '--from', 'b');
-  assert.match(stderr, /fencing tokens may repeat/);
-  assert.equal(code, 0);
+  assert.equal(code, 0, stderr);
+  assert.doesNotMatch(stderr, /fencing tokens may repeat/);
+  const revision = await cluster.node('a').registry.revision();
+  assert.ok(revision > 1e15, 'it follows from the date');
   const endpoints = cluster.endpoints.join();
-  await runCli(['machine', 'accept', 'orders', '--revision', '500', '--endpoints', endpoints]);
-  assert.ok((await cluster.node('a').registry.revision()) >= 500);
+  const raise = ['--revision', String(revision + 500)];
+  await runCli(['machine', 'accept', 'orders', ...raise, '--endpoints', endpoints]);
+  assert.ok((await cluster.node('a').registry.revision()) >= revision + 500);
   await cluster.isHealthy([11]);
 });
 
@@ -178,7 +188,7 @@ test('[CLI-68] no machine is accepted while a node cannot be compared', async ()
   assert.deepEqual([code, cluster.node('b').status().ready], [3, false]);
 });
 
-test('[SM-853] [CLI-68] replicas stay ready under a wrong leader, and are repaired', async () => {
+test('[SM-853] [SM-852] replicas stay ready under a wrong leader, and are repaired', async () => {
   const wrong = { id: '' };
   await using service = new Service({ http: true });
   const nodes = await Promise.all(
@@ -194,11 +204,13 @@ test('[SM-853] [CLI-68] replicas stay ready under a wrong leader, and are repair
   const follower = nodes.find((node) => node !== leader)!;
   const probe = async (path: string) => (await fetch(`http://${follower.address}${path}`)).status;
   wrong.id = leader.id;
+  // The second divergence lasts, since a follower pauses between two repairs.
   await leader.machine(right).propose(10);
+  await until('the repair', () => /briefly/.test(follower.status().machineFault ?? ''));
+  await leader.machine(right).propose(20);
   await until('the divergence', () => /diverged/.test(follower.status().machineFault ?? ''));
   assert.deepEqual([await probe('/readyz'), await probe('/health')], [200, 503]);
   wrong.id = '';
-  await repair({ endpoints: nodes.map(({ address }) => address) }, '--from', follower.id);
   await until('health', () => nodes.every((node) => node.status().machineFault === undefined));
-  for (const node of nodes) assert.deepEqual(await node.machine(right).query(), [11]);
+  for (const node of nodes) assert.deepEqual(await node.machine(right).query(), [12, 22]);
 });

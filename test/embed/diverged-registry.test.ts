@@ -13,7 +13,9 @@ const tokenFrom = (registry: Registry): Promise<number> =>
 
 describe('a diverged node', { concurrency: 2 }, () => {
   test('[SM-856] serves no keys if its revisions differ, until it has the state', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'b' ? emitting : right,
+    );
     const { registry } = cluster.node('b');
     await cluster.order(10);
     assert.match(await cluster.messageOf('b'), /machine orders diverged from the leader/);
@@ -32,13 +34,16 @@ describe('a diverged node', { concurrency: 2 }, () => {
     assert.equal(code, 'quarantined');
     const url = `http://${cluster.node('b').address}/v3/maintenance/status`;
     assert.match(await (await fetch(url, { method: 'POST', body: '{}' })).text(), /quarantine/);
+    await cluster.node('a').saveSnapshot();
     await cluster.restart('b', right);
     await cluster.isHealthy([11]);
     assert.equal((await cluster.node('b').registry.get('key'))?.text(), 'value');
   });
 
   test('[SM-856] serves keys if only the state of the machine differs', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? edited : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'b' ? edited : right,
+    );
     await cluster.order(10);
     await cluster.messageOf('b');
     await cluster.node('b').registry.put('key', 'value');
@@ -46,7 +51,9 @@ describe('a diverged node', { concurrency: 2 }, () => {
   });
 
   test('[SM-856] lets its program release a lock and finish a job, but claim none', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'b' ? emitting : right,
+    );
     const { registry, jobs } = cluster.node('b');
     const session = await registry.openSession({ ttl: '1m' });
     const lock = await registry.lock('job', { session });
@@ -72,17 +79,21 @@ describe('a diverged node', { concurrency: 2 }, () => {
 
 describe('a diverged node, after an operator has acted', { concurrency: 2 }, () => {
   test('[SM-852] gets the state although the machine was dropped', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'b' ? emitting : right,
+    );
     await cluster.order(10);
     await cluster.messageOf('b');
     await cluster.node('a').registry.dropMachine('orders');
-    await cluster.restart('b', right);
+    await cluster.node('a').saveSnapshot();
     await until('b to be ready', () => cluster.node('b').status().ready === true);
     await cluster.node('b').registry.put('key', 'value');
   });
 
   test('[SM-858] diverges again after accept if its revision differs', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'b' ? emitting : right,
+    );
     await cluster.order(10);
     const first = await cluster.messageOf('b');
     await cluster.node('a').machine(right).accept();
@@ -93,7 +104,9 @@ describe('a diverged node, after an operator has acted', { concurrency: 2 }, () 
   });
 
   test('[SM-857] gives a backup only if asked for exactly that', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? edited : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'b' ? edited : right,
+    );
     await cluster.order(10);
     await cluster.messageOf('b');
     const node = cluster.node('b');
@@ -109,7 +122,9 @@ describe('a diverged node, after an operator has acted', { concurrency: 2 }, () 
 
 describe('a diverged leader', { concurrency: 2 }, () => {
   test('[SM-856] issues no earlier fencing token', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? emitting : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'a' ? emitting : right,
+    );
     await using client = await connect({ endpoints: cluster.endpoints });
     await cluster.order(10, 10, 10, 10, 10);
     for (const id of 'bc') await cluster.messageOf(id);
@@ -127,12 +142,45 @@ describe('a diverged leader', { concurrency: 2 }, () => {
   });
 
   test('[SM-856] [SM-855] accepts a state although no node serves keys', async () => {
-    await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? emitting : right));
+    await using cluster = await new Cluster().beginStuck('abc', (id) =>
+      id === 'a' ? emitting : right,
+    );
     await cluster.order(10);
     for (const id of 'bc') await cluster.messageOf(id);
     await cluster.node('a').stop();
     await cluster.node('b').machine(right).accept({ timeout: '30s' });
     await cluster.node('c').registry.put('key', 'value');
+  });
+
+  for (const revision of [undefined, 5]) {
+    test(`[SM-859] tokens rise after an accept with the revision ${revision}`, async () => {
+      await using cluster = await new Cluster().beginStuck('abc', (id) =>
+        id === 'a' ? emitting : right,
+      );
+      await cluster.order(...Array.from({ length: 30 }, () => 10));
+      const before = await tokenFrom(cluster.node('a').registry);
+      for (const id of 'bc') await cluster.messageOf(id);
+      await cluster.node('a').stop();
+      const { registry } = cluster.node('b');
+      await cluster.node('b').machine(right).accept({ timeout: '30s' }, revision);
+      assert.ok((await tokenFrom(registry)) > before);
+      await assert.rejects(registry.get('unsaved', { revision: before }), { code: 'compacted' });
+      await cluster.start('a', right);
+      await until('a to diverge', () => cluster.log.some((line) => /^a .* diverged/.test(line)));
+      await cluster.restart('c', right);
+      await cluster.isHealthy(Array.from({ length: 30 }, () => 11));
+      assert.ok((await tokenFrom(cluster.node('a').registry)) > before);
+    });
+  }
+
+  test('[SM-859] accept keeps the history of a leader that serves keys', async () => {
+    await using cluster = await new Cluster().begin('a', () => right);
+    const { registry } = cluster.node('a');
+    await registry.put('key', 'old');
+    const revision = await registry.revision();
+    await registry.put('key', 'new');
+    await cluster.node('a').machine(right).accept();
+    assert.equal((await registry.get('key', { revision }))?.text(), 'old');
   });
 
   test('[SM-859] accept raises the revision by more than one command does', async () => {
@@ -143,15 +191,13 @@ describe('a diverged leader', { concurrency: 2 }, () => {
   });
 });
 
-test('[SM-855] a rollback heals replicas that have all diverged in a deploy', async () => {
+test('[SM-855] replicas whose revisions differ are deployed and rolled back', async () => {
   await using service = new Service();
   const start = (orders: typeof right) => service.start({ machines: { orders } });
   const old = [await start(right), await start(right)];
   const wrong = [await start(emitting), await start(emitting)];
   await old[0]!.machine(right).propose(10);
-  await until('the divergence', () =>
-    wrong.every((node) => /diverged/.test(node.status().machineFault ?? '')),
-  );
+  await until('the divergence', () => service.log.some((line) => /diverged from/.test(line)));
   for (const node of old) await service.stop([node]);
   for (const node of wrong) {
     await start(right);

@@ -20,6 +20,7 @@ import {
 import { formatMetrics } from '../../src/metrics/index.ts';
 import { until } from '../support/until.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
+import { Cluster, edited as EDITED, right as RIGHT } from './support/orders.ts';
 
 type Machines = NonNullable<RegistryNodeOptions['machines']>;
 
@@ -172,6 +173,9 @@ const idsBy = (name: string, make: (uuid: () => string) => string) =>
     query: ({ ids }) => [...ids],
   });
 
+const isMarked = (node: HoldfastNode): boolean =>
+  formatMetrics(node.metrics()).includes('diverged{machine="wrong"} 1');
+
 test('[SM-210] followers notice randomness in apply, but not that of the context', async () => {
   const [wrong, right] = [idsBy('wrong', () => randomUUID()), idsBy('right', (uuid) => uuid())];
   const settings = { ...SETTINGS, electionTimeoutMs: 1000 };
@@ -184,10 +188,13 @@ test('[SM-210] followers notice randomness in apply, but not that of the context
     assert.match(id, /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
     assert.ok(number >= 0 && number < 1);
   }
-  for (const follower of cluster.nodes.filter((node) => node !== leader)) {
-    await until('the mark', () =>
-      formatMetrics(follower.metrics()).includes('diverged{machine="wrong"} 1'),
-    );
+  const followers = cluster.nodes.filter((node) => node !== leader);
+  // The first divergence is repaired at once, and the second only after a pause.
+  for (let inARow = 0; inARow < 5; await sleep(100)) {
+    await leader.machine(wrong).propose(null);
+    inARow = followers.every(isMarked) ? inARow + 1 : 0;
+  }
+  for (const follower of followers) {
     await assert.rejects(follower.machine(wrong).propose(null), DIVERGED);
     assert.deepEqual(await follower.machine(right).query(), ids);
     await follower.registry.put('key', 'value');
@@ -221,47 +228,38 @@ test('[SM-210] a program that proposes at its start gets on by accepting first',
   }
 });
 
-const isMarked = (node: HoldfastNode): boolean =>
-  formatMetrics(node.metrics()).includes('diverged{machine="seats"} 1');
-
-/** A cluster in which only node `a` has an edited `apply`, and `first` led when that showed. */
-async function withEditedNode(first: 'a' | 'b') {
-  const settings = { ...SETTINGS, electionTimeoutMs: 400 };
-  const cluster = await startCluster((id) => ({
-    machines: { seats: seatsUpTo(id === 'a' ? 0 : 5) },
-    settings,
-    log: () => undefined,
-  }));
-  const [a, b, c] = cluster.nodes as [HoldfastNode, HoldfastNode, HoldfastNode];
-  await a.transfer(first);
-  await c.machine(seatsUpTo(5)).propose(1);
-  await until('the marks', () => (first === 'a' ? [b, c] : [a]).every(isMarked));
-  return { ...cluster, a, b, c };
-}
-
 test('[SM-214] a leader that has diverged hands over to the voter that has not', async () => {
-  await using cluster = await withEditedNode('b');
-  const { a, c } = cluster;
-  await c.transfer('a');
-  await until('the handover', () => a.status().role !== 'leader');
-  await using client = await connect({ endpoints: cluster.endpoints });
-  await client.machine(seatsUpTo(5)).propose(2);
-  assert.equal(await client.machine(seatsUpTo(5)).query(), 2);
+  await using cluster = await new Cluster().beginStuck('abc', (id) =>
+    id === 'b' ? EDITED : RIGHT,
+  );
+  await cluster.order(10);
+  await cluster.messageOf('b');
+  await cluster.node('c').transfer('b');
+  await until('the handover', () =>
+    cluster.log.some((line) => line.startsWith('b warn transferring')),
+  );
+  await until('its end', () => cluster.node('b').status().role !== 'leader');
+  await cluster.order(20);
+  assert.deepEqual(await cluster.node('a').machine(RIGHT).query(), [11, 21]);
 });
 
 test('[SM-214] without such a voter it leads on, and accepting keeps the majority', async () => {
-  await using cluster = await withEditedNode('a');
-  const { a, b, c } = cluster;
-  await a.stop();
+  await using cluster = await new Cluster().beginStuck('abc', (id) =>
+    id === 'a' ? EDITED : RIGHT,
+  );
+  await cluster.order(10);
+  for (const id of 'bc') await cluster.messageOf(id);
+  const [b, c] = [cluster.node('b'), cluster.node('c')];
+  await cluster.node('a').stop();
   await b.registry.put('key', 'value');
-  const leader = await cluster.leader();
+  const [leader, follower] = b.status().role === 'leader' ? [b, c] : [c, b];
   const { term } = leader.status();
-  await sleep(500);
+  await sleep(1500);
   assert.deepEqual([leader.status().role, leader.status().term], ['leader', term]);
-  const seats = (leader === b ? c : b).machine(seatsUpTo(5));
-  await seats.accept();
-  await seats.propose(2);
-  assert.equal(await seats.query(), 2);
+  const orders = follower.machine(RIGHT);
+  await orders.accept();
+  await orders.propose(20);
+  assert.deepEqual(await orders.query(), [11, 21]);
 });
 
 const renamed = (migrate: boolean | 'throws') =>

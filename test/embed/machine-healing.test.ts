@@ -12,7 +12,7 @@ import { freeAddresses } from '../support/ports.ts';
 import { Cluster, edited, ordersWith, random, right, type Orders } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
-const RESTART = /give all nodes the same deterministic code and the same Node\.js, then restart/;
+const REMEDY = /Give all nodes the same deterministic code .* give the change a `version`/;
 
 const commandsOf = (node: HoldfastNode): number =>
   Number(
@@ -20,24 +20,23 @@ const commandsOf = (node: HoldfastNode): number =>
   );
 
 describe('with a leader that serves the machine', { concurrency: 2 }, () => {
-  test('[SM-853] [SM-855] an edit stops a deploy at once, and is rolled back', async () => {
+  test('[SM-852] [SM-855] an edited follower warns, and fetches the state', async () => {
     await using cluster = await new Cluster().begin('abc', () => right);
     await cluster.order(10);
-    assert.deepEqual(await cluster.node('b').machine(right).query(), [11]);
     await cluster.restart('b', edited);
+    await until('b to be ready', () => cluster.node('b').status().ready === true);
     await cluster.order(20);
-    assert.match(await cluster.messageOf('b'), RESTART);
-    await sleep(2000);
-    assert.equal(cluster.node('b').status().ready, false);
+    await cluster.repaired('b', [11, 21]);
+    assert.ok(cluster.log.some((line) => line.startsWith('b warn') && REMEDY.test(line)));
     await cluster.restart('b', right);
     await cluster.isHealthy([11, 21]);
   });
 
-  test("[SM-852] [SM-855] after randomness, restarted nodes get the leader's state", async () => {
+  test("[SM-852] [SM-855] after randomness, followers get the leader's state", async () => {
     await using cluster = await new Cluster().begin('abc', () => random);
     await cluster.order(10, 20, 30);
     const prices = await cluster.node('a').machine(right).query();
-    for (const id of 'bc') assert.match(await cluster.messageOf(id), RESTART);
+    for (const id of 'bc') await cluster.repaired(id, prices);
     for (const id of 'abc') await cluster.restart(id, right);
     await cluster.isHealthy(prices);
   });
@@ -45,7 +44,7 @@ describe('with a leader that serves the machine', { concurrency: 2 }, () => {
   test('[SM-855] all nodes get the results of a leader with edited code', async () => {
     await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? edited : right));
     await cluster.order(10);
-    for (const id of 'bc') assert.match(await cluster.messageOf(id), RESTART);
+    for (const id of 'bc') await cluster.repaired(id, [12]);
     for (const id of 'abc') await cluster.restart(id, right);
     await cluster.isHealthy([12]);
   });
@@ -74,7 +73,7 @@ describe('with a leader that serves the machine', { concurrency: 2 }, () => {
   });
 
   test('[SM-855] an empty data directory helps, as the message of level 4 says', async () => {
-    await using cluster = await new Cluster().begin('abc', () => random);
+    await using cluster = await new Cluster().beginStuck('abc', () => random);
     await cluster.order(10);
     const prices = await cluster.node('a').machine(right).query();
     for (const id of 'bc') await cluster.messageOf(id);
@@ -130,7 +129,8 @@ describe('replicas', { concurrency: 2 }, () => {
     );
     const hasDiverged = () => service.log.some((line) => /diverged from the leader/.test(line));
     for (; !hasDiverged(); await sleep(20)) await first!.machine(right).propose(10);
-    await sleep(2000);
+    // That is long enough for its repair.
+    await sleep(4000);
     assert.equal(isStarted, false);
   });
 
@@ -165,7 +165,7 @@ test('[SM-855] the message names another version of Node.js', async () => {
   await cluster.restart('b', edited).finally(() => pretend(version));
   await cluster.order(10);
   const words = `the leader ran Node.js ${own} and this one runs Node.js 99`;
-  assert.match(await cluster.messageOf('b'), new RegExp(words));
+  await until('the message', () => cluster.log.some((line) => line.includes(words)));
   await cluster.restart('b', right);
   await cluster.isHealthy([11]);
 });

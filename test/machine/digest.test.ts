@@ -163,13 +163,36 @@ test('[SM-210] a replica whose digest differs rejects queries, until that is acc
   assert.deepEqual(notesOf(rig), ['1000 a']);
 });
 
+test('[SM-859] a skip to the date spares a snapshot in progress, and frees the history', () => {
+  const rig = scriptedRig();
+  const write = (count: number): void => {
+    for (let i = 0; i < count; i++)
+      rig.do(commandOf({ note: 'a', put: [[`key${i % 3}`, `${i}`]] }));
+  };
+  const skip = (): number =>
+    resultOf(rig.do({ type: 'acceptMachine', machine: 'm', revision: 'date' }), 'done').revision;
+  write(600);
+  const before = rig.snapshot();
+  const pending = rig.machine.snapshotChunks();
+  const first = skip();
+  assert.ok(first > 10_000_000);
+  write(10);
+  assert.ok(skip() > first + 10_000_000);
+  write(300);
+  const pinned = rig.machine.memory.heapBytes;
+  assert.deepEqual(Buffer.concat([...pending]), Buffer.from(before));
+  write(20);
+  assert.ok(rig.machine.memory.heapBytes < pinned);
+  assert.deepEqual(rig.restored(rig.snapshot()).snapshot(), rig.snapshot());
+});
+
 test('[SM-853] a snapshot keeps the digests that are still to be compared', () => {
   const rig = scriptedRig();
   rig.do(commandOf({ note: 'a' }));
   const machines = [{ machine: 'm', indexes: [rig.index], digests: [1] }];
   const restored = rig.restored(rig.snapshot());
   resultOf(restored.do({ type: 'checkMachines', machines }), 'done');
-  assert.throws(() => notesOf(restored), /then restart this node: it gets the leader's state/);
+  assert.throws(() => notesOf(restored), /this node fetches the leader's state/);
 });
 
 test('[SM-855] at level 4 a node has to be emptied to get the state of the leader', () => {

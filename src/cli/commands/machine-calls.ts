@@ -181,8 +181,8 @@ function addAccept(machine: Command): void {
       `
 This repairs nothing: each node keeps its current state. First inspect the state with
 \`holdfast machine show\`, and compare the nodes with \`holdfast verify\`. If they reject keys,
-fencing tokens may repeat, unless --revision is above the highest that your resources have seen.
-Choose a close number: every revision up to it is written. After a timeout, repeat the command.
+revisions and fencing tokens continue from the date, and history is compacted. Below cluster level 6
+tokens may repeat instead, unless --revision is just above the highest that resources have seen.
 ${examples('holdfast machine accept seats')}`,
     )
     .action(async (name: string, flags: { readonly revision?: string }, command: Command) => {

@@ -131,9 +131,7 @@ async function quarantineAndRepair(
   }
   if (flags.repair !== true) return found;
   // Accept first: a leader that does not serve a machine sends its log instead of its state.
-  const revision = toAccept.size > 0 ? await highestRevision(client, options) : 0;
-  const isKnown = revision > 0 && found.members.some(({ unserved }) => unserved === undefined);
-  if (toAccept.size > 0 && !isKnown) process.stderr.write(`warning: ${TOKENS_MAY_REPEAT}\n`);
+  const revision = toAccept.size > 0 ? await highestRevision(client, options, found) : 0;
   for (const name of toAccept) {
     const { inspectorOf } = await import('../../client/machines/inspector.ts');
     const { raw } = client.machine(inspectorOf(name, { consistency: 'linearizable' }));
@@ -154,9 +152,16 @@ async function quarantineAndRepair(
  * The highest revision of any member, which fencing tokens must not fall below; 0 if the cluster
  * cannot raise its revision. Call it after the quarantine: until then a wrong leader issues tokens.
  */
-async function highestRevision(client: HoldfastClient, options: VerifyOptions): Promise<number> {
-  const levels = (await client.status()).map(({ status }) => status?.level?.level ?? 0);
-  if (!supports(Math.max(...levels), 'netDigests')) return 0;
+async function highestRevision(
+  client: HoldfastClient,
+  options: VerifyOptions,
+  { members }: Verification,
+): Promise<number> {
+  const level = Math.max(...(await client.status()).map(({ status }) => status?.level?.level ?? 0));
+  const isKnown = supports(level, 'netDigests') && members.some(({ unserved }) => !unserved);
+  if (!isKnown && !supports(level, 'datedAccept'))
+    process.stderr.write(`warning: ${TOKENS_MAY_REPEAT}\n`);
+  if (!supports(level, 'netDigests')) return 0;
   const now = await verifyWithProgress(client, { ...options, quick: true, maxDifferences: 0 });
   checkCompared(now, 'the repair is not finished, since');
   return Math.max(...now.members.map(({ revision = 0 }) => revision));

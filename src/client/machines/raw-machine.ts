@@ -1,7 +1,7 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
 import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
-import type { MachineCommand } from '../../registry/schema/index.ts';
+import type { MachineCommand, RegistryCommand } from '../../registry/schema/index.ts';
 import { machineOperation } from '../transactions/operations.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import type { CallOptions } from '../api/common.ts';
@@ -83,9 +83,15 @@ class NetworkMachine implements RawMachine {
     const raise = wholeNumber(revision, 'revision') > 0 && { revision };
     const command = { type: 'acceptMachine', machine: this.#name, ...raise } as const;
     const deadline = this.#calls.deadline(options, 'call');
+    const propose = async (one: RegistryCommand): Promise<number> =>
+      resultOf((await this.#calls.propose(one, undefined, deadline, false)).result, 'done')
+        .revision;
     for (let reached = -1; reached < revision;) {
-      const { result } = await this.#calls.propose(command, undefined, deadline, false);
-      reached = resultOf(result, 'done').revision;
+      // A leader that may lack revisions of an earlier one demands a revision from the date.
+      reached = await propose(command).catch((error: HoldfastError) => {
+        if (error.code !== 'invalid-argument') throw error;
+        return propose({ ...command, revision: 'date' });
+      });
     }
     // Make the connected node catch up, by a linearizable read. A follower may return the result of
     // `acceptMachine` before it has applied that command, and would then reject the next call.

@@ -5,9 +5,10 @@
  * - A leader whose state is suspect asks the voters to take over, and leads until one offers to. A
  *   suspect node never offers, so leadership does not return to it this way.
  * - A follower that needs a snapshot, such as an empty one, gets one that is saved for it.
- * - A follower that diverged in entries from before its start asks for a snapshot. It acknowledges
- *   entries meanwhile, but holds its commit index, so that the snapshot is ahead of it. One that
- *   diverges in later entries runs other rules than the leader, which a snapshot would only hide.
+ * - A follower that has diverged asks for a snapshot. It acknowledges entries meanwhile, but holds
+ *   its commit index, so that the snapshot is ahead of it. It pauses before it asks again.
+ * - Such a follower may run other rules. So a leader that hands over to it sends it the last state
+ *   first, while no command is accepted: a diverged successor would have nobody to ask.
  */
 import { supports } from '../../base/index.ts';
 import { levelOf, type LogIndex, type Message, type NodeId, type Raft } from '../../raft/index.ts';
@@ -24,6 +25,10 @@ const RETRY_TIMEOUTS = 30;
 const HOLD_TIMEOUTS = 3;
 /** How long a node is not ready after it has received a state: the leader's next digests arrive. */
 const COMPARING_MS = 600;
+/** The pause between two repairs: so many election timeouts, or times the duration of the first. */
+const PAUSE = { timeouts: 5, perDuration: 10 };
+/** The most election timeouts for which a hand-over waits until the successor has the state. */
+const HAND_OVER_TIMEOUTS = 5;
 
 interface Parts {
   readonly raft: Raft;
@@ -43,6 +48,12 @@ export class StateRepair {
   readonly #freshFrom = new Map<NodeId, number>();
   /** On the leader: the snapshots that diverged followers receive. Raft does not track them. */
   readonly #requested = new Map<NodeId, SnapshotMeta>();
+  /** On the leader: the followers that have asked, with the index of the state that each got. */
+  readonly #repaired = new Map<NodeId, number>();
+  /** The end of the log when this leader began to hand over, and how long it waits. */
+  #handOver: { readonly index: LogIndex; readonly until: number } | undefined;
+  /** What this node knows of its leader. `differs`: it has diverged from it in new entries. */
+  #following: { leader?: NodeId; differs?: true; pausesUntil?: number } = {};
   /** This leader's applied index when it first asked. Undefined unless it leads and is suspect. */
   #suspectIndex: LogIndex | undefined;
   #restoredIndex: number;
@@ -50,6 +61,7 @@ export class StateRepair {
   #askAt = -Infinity;
   #transfers = 0;
   #holdUntil = -Infinity;
+  #heldSince: number | undefined;
   #comparesUntil = -Infinity;
 
   constructor(runtime: Runtime, machine: StateMachine, node: Parts) {
@@ -71,23 +83,35 @@ export class StateRepair {
   /**
    * Whether a node that is ready otherwise is so with its `fault`. A replica's start waits for all
    * replicas, so only its own start counts, and only while a leader could give it the right state.
+   * A repair does not end a start with other rules than the leader's, so that the deploy stops.
    */
   admits(isReplica: boolean): boolean {
-    this.#isStartOver ||= this.fault === undefined || this.#suspectIndex !== undefined;
+    const isRight = this.fault === undefined && !this.#following.differs;
+    this.#isStartOver ||= isRight || this.#suspectIndex !== undefined;
     return isReplica ? this.#isStartOver : this.fault === undefined;
   }
 
-  get #needsState(): boolean {
+  #needsState(now: number): boolean {
     const { raft, applier } = this.#node;
-    const { divergedAt = Infinity } = this.#machine;
-    const isOld = divergedAt <= Math.max(raft.inheritedIndex, this.#restoredIndex);
-    return isOld && applier.isReadable && supports(levelOf(raft.membership), 'freshSnapshots');
+    const isDue = now >= (this.#following.pausesUntil ?? now);
+    const isWanted = now < this.#holdUntil || (isDue && this.#machine.divergedAt !== undefined);
+    return isWanted && applier.isReadable && supports(levelOf(raft.membership), 'freshSnapshots');
   }
 
   tick(now: number): void {
     const { raft, applier, saver } = this.#node;
+    const { leader = this.#following.leader } = raft;
+    if (leader !== undefined && leader !== this.#following.leader) {
+      [this.#following, this.#holdUntil] = [{ leader }, -Infinity];
+      for (const map of [this.#freshFrom, this.#repaired]) map.clear();
+    }
+    const { divergedAt = 0 } = this.#machine;
+    const isNew = divergedAt > Math.max(raft.inheritedIndex, this.#restoredIndex);
+    if (isNew && raft.termAt(divergedAt as LogIndex) === raft.term) this.#following.differs = true;
     const [isLeader, holdsCommit] = [raft.role === 'leader', now < this.#holdUntil];
-    raft.preferSnapshots({ sendsSnapshotFirst: isLeader && saver.canRefresh, holdsCommit });
+    const sendsSnapshotFirst = isLeader && saver.canRefresh;
+    const holdsLeadership = this.#awaitsSuccessor(now) && sendsSnapshotFirst;
+    raft.preferSnapshots({ sendsSnapshotFirst, holdsCommit, holdsLeadership });
     if (isLeader && this.#machine.isSuspect === true) {
       if (now < this.#askAt) return;
       this.#askAt = this.#after(1);
@@ -95,17 +119,33 @@ export class StateRepair {
       for (const to of raft.membership.voters) this.#send(to, this.#suspectIndex, false);
       return;
     }
-    if (!isLeader && this.#freshFrom.size > 0) this.#freshFrom.clear();
     if (this.#suspectIndex !== undefined) [this.#suspectIndex, this.#askAt] = [undefined, now];
-    if (raft.leader === undefined || now < this.#askAt || !this.#needsState) return;
+    if (raft.leader === undefined || now < this.#askAt || !this.#needsState(now)) return;
     this.#askAt = this.#after(1 / 4);
     if (holdsCommit || !raft.isBehind) this.#send(raft.leader, raft.commitIndex, false);
+  }
+
+  /** Whether a hand-over has to wait, also one that begins before the next tick. */
+  #awaitsSuccessor(now: number): boolean {
+    const { successors, lastIndex } = this.#node.raft;
+    if (successors.length === 0) {
+      this.#handOver = undefined;
+      return this.#repaired.size > 0;
+    }
+    this.#handOver ??= { index: lastIndex, until: this.#after(HAND_OVER_TIMEOUTS) };
+    const { index, until } = this.#handOver;
+    const stale = successors.filter(
+      (id) => now < until && (this.#repaired.get(id) ?? index) < index,
+    );
+    if (this.#node.saver.canRefresh) for (const to of stale) this.#send(to, index, true);
+    return stale.length > 0;
   }
 
   relief({ from, index, isOffer }: ReliefMessage): void {
     const { raft, applier, saver, clock, permit } = this.#node;
     if (isOffer) {
-      if (raft.role !== 'leader') return this.#hold();
+      const isNewer = from === raft.leader && index > this.#restoredIndex;
+      if (raft.role !== 'leader') return this.#hold(isNewer);
       if (index !== this.#suspectIndex || raft.transfer(from).type !== 'started') return;
       this.#askAt = this.#after(Math.min(RETRY_TIMEOUTS, 2 ** ++this.#transfers));
       const why =
@@ -119,6 +159,7 @@ export class StateRepair {
     if (raft.role !== 'leader') {
       if (!raft.isBehind && permit.isGranted) this.#send(from, index, true);
     } else if (saver.canRefresh) {
+      this.#repaired.set(from, 0);
       this.#send(from, index, true);
       if (raft.snapshotIndex > index) this.#sendChunk(from, raft.snapshot!, 0);
       else if (applier.index > index) saver.refresh();
@@ -141,24 +182,32 @@ export class StateRepair {
   received(message: Message): void {
     if (message.type === 'snapshotChunkRequest') {
       this.#askAt = this.#after(1);
-      this.#hold();
+      this.#hold(false);
     } else if (message.type === 'snapshotChunkResponse') {
       const { from, snapshotIndex, nextOffset, installed } = message;
       const snapshot = this.#requested.get(from);
+      if (installed && this.#repaired.has(from)) this.#repaired.set(from, snapshotIndex);
       if (installed) for (const map of [this.#freshFrom, this.#requested]) map.delete(from);
       else if (snapshot?.index === snapshotIndex) this.#sendChunk(from, snapshot, nextOffset);
     }
   }
 
   restored({ index }: SnapshotMeta): void {
+    const now = this.#runtime.environment.now();
     const isNew = index > this.#restoredIndex && this.#node.saver.hasMachines;
-    if (isNew) this.#comparesUntil = this.#runtime.environment.now() + COMPARING_MS;
-    this.#restoredIndex = index;
-    this.#holdUntil = -Infinity;
+    if (isNew) this.#comparesUntil = now + COMPARING_MS;
+    if (this.#heldSince !== undefined) {
+      const byDuration = now + PAUSE.perDuration * (now - this.#heldSince);
+      this.#following.pausesUntil = Math.max(byDuration, this.#after(PAUSE.timeouts));
+    }
+    [this.#restoredIndex, this.#holdUntil, this.#heldSince] = [index, -Infinity, undefined];
   }
 
-  #hold(): void {
-    if (this.#needsState) this.#holdUntil = this.#after(HOLD_TIMEOUTS);
+  #hold(isOffered: boolean): void {
+    const now = this.#runtime.environment.now();
+    if (!isOffered && !this.#needsState(now)) return;
+    if (now >= this.#holdUntil) this.#heldSince = now;
+    this.#holdUntil = this.#after(HOLD_TIMEOUTS);
   }
 
   #after(timeouts: number): number {

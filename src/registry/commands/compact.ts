@@ -39,6 +39,6 @@ export function compact(
   });
 }
 
-function* compactTo(compaction: Compaction, revision: Revision): Steps<void> {
+export function* compactTo(compaction: Compaction, revision: Revision): Steps<void> {
   while (!compaction.compactTo(revision)) yield;
 }

@@ -1,5 +1,10 @@
 /** Admission control for the log: a nearly full state, a diverged machine, a recent recovery. */
-import { bytesToByteString, HoldfastError, MalformedBytesError } from '../../base/index.ts';
+import {
+  bytesToByteString,
+  HoldfastError,
+  MalformedBytesError,
+  supports,
+} from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { checkNotDiverged } from '../commands/machines.ts';
 import { REGISTRY } from '../machine-digests.ts';
@@ -12,6 +17,7 @@ import type { RegistryState } from '../state.ts';
 
 /** What an operator needs to compare states and accept one. These issue no fencing token. */
 const ALWAYS_SERVED = ['openSession', 'closeSession', 'lockTree', 'releaseTree', 'acceptMachine'];
+const UNDATED = 'this state could lower fencing tokens: accept it with Holdfast 0.6.0 or later';
 
 /**
  * Returns how many bytes a command may add to the state: 0 if it is allowed in a full state, and
@@ -73,6 +79,8 @@ export function checkServed(
       const rejection = checkNotDiverged(state, machine);
       if (rejection !== undefined) return new HoldfastError(rejection.code, rejection.message);
     }
+    if (isLeader && lowersTokens(state, part.command))
+      return new HoldfastError('invalid-argument', UNDATED);
   }
   const rejection = checkNotDiverged(state, REGISTRY);
   if (!rejection || parts.every((part) => part && isServed(part.command, isLeader)))
@@ -90,6 +98,12 @@ function isServed(command: RegistryCommand, isLeader: boolean): boolean {
     ? !bytesToByteString(command.body).includes('"wants":[{')
     : command.type === 'unlock';
   return ALWAYS_SERVED.includes(command.type) || (endsWork && !isLeader);
+}
+
+/** An earlier leader may have issued revisions that this one lacks. The client repeats by date. */
+function lowersTokens({ machines, level }: RegistryState, command: RegistryCommand): boolean {
+  const isUndated = command.type === 'acceptMachine' && command.revision !== 'date';
+  return isUndated && machines.digests.diverged.has(REGISTRY) && supports(level, 'datedAccept');
 }
 
 function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {

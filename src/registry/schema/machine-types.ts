@@ -62,9 +62,14 @@ export type MachineMaintenanceCommand =
   | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
   /**
    * An operator accepts the state of a diverged machine, so that nodes serve it again. It first
-   * rises towards `revision`, and is to be repeated until its result has reached that.
+   * rises towards `revision`, and is to be repeated until its result has reached that. With
+   * `'date'` it skips to a revision above all that any node has issued, and compacts all history.
    */
-  | { readonly type: 'acceptMachine'; readonly machine: ByteString; readonly revision?: number }
+  | {
+      readonly type: 'acceptMachine';
+      readonly machine: ByteString;
+      readonly revision?: number | 'date';
+    }
   /** An operator resets the machines' date to the leader's clock. */
   | { readonly type: 'resetMachineDate'; readonly clientDate: number };
 

@@ -170,6 +170,12 @@ export class Compaction {
     return true;
   }
 
+  /** Leaves out the revisions up to `revision`. All earlier ones must be compacted. */
+  skipTo(revision: Revision): void {
+    this.#store.history.skipTo(revision);
+    this.#compactRevision = revision;
+  }
+
   pin(pin: HistoryPin): void {
     this.#pins.add(pin);
   }
@@ -188,7 +194,7 @@ export class Compaction {
     this.#backlog -= extra;
     let target: number = this.#compactRevision;
     for (const pin of this.#pins) target = Math.min(target, pin.compactRevision);
-    while (budget > 0 && (this.#cleaning !== undefined || this.#taken < target)) {
+    while (budget > 0 && (this.#cleaning !== undefined || this.#store.history.first <= target)) {
       const changes = this.#cleaning ?? this.#takeNext();
       const count = changeCount(changes);
       const stop = Math.min(count, this.#cleanedCount + budget);
@@ -210,7 +216,7 @@ export class Compaction {
   #takeNext(): Changes {
     this.#cleaning = this.#store.history.takeFirst();
     this.#cleanedCount = 0;
-    this.#taken++;
+    this.#taken = changeAt(this.#cleaning, 0).modRevision;
     return this.#cleaning;
   }
 

@@ -61,12 +61,14 @@ function eventsOf(changes: Changes): RevisionEvents {
   return { revision: changeAt(changes, 0).modRevision, events };
 }
 
-/** The changes of each revision, oldest first, without gaps. */
+/** The changes of each revision, oldest first. Only `skipTo` leaves gaps. */
 export class History {
   readonly #items: Changes[] = [];
   /** The index of the oldest kept revision. */
   #head = 0;
   #last: Revision;
+  /** The skipped revisions, oldest first. Pins may still read those before them. */
+  readonly #gaps: { readonly after: number; readonly last: number }[] = [];
 
   /** `last`: the revision before the first to be appended. */
   constructor(last: Revision) {
@@ -77,6 +79,12 @@ export class History {
     return this.#last;
   }
 
+  /** The oldest kept revision; `Infinity` without any. */
+  get first(): number {
+    const changes = this.#items[this.#head];
+    return changes === undefined ? Infinity : changeAt(changes, 0).modRevision;
+  }
+
   /** Adds the changes of the next revision, at least one. */
   append(changes: Changes): void {
     const revision = changeAt(changes, 0).modRevision;
@@ -85,9 +93,18 @@ export class History {
     this.#last = revision;
   }
 
+  skipTo(last: Revision): void {
+    this.#gaps.push({ after: this.#last, last });
+    this.#last = last;
+  }
+
   /** Returns a revision's changes; undefined if it was removed or is in the future. */
   at(revision: number): Changes | undefined {
-    const position = this.#items.length - 1 - (this.#last - revision);
+    let position = this.#items.length - 1 - (this.#last - revision);
+    for (const { after, last } of this.#gaps) {
+      if (revision <= after) position += last - after;
+      else if (revision <= last) return undefined;
+    }
     return position < this.#head ? undefined : this.#items[position];
   }
 
@@ -108,6 +125,7 @@ export class History {
    */
   slice(from: number): RevisionEvents[] {
     const events: RevisionEvents[] = [];
+    if (from <= (this.#gaps.at(-1)?.last ?? 0)) return events;
     const begin = this.#items.length - 1 - (this.#last - from);
     for (let position = Math.max(begin, this.#head); position < this.#items.length; position++) {
       const changes = this.#items[position]!;

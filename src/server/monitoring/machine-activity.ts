@@ -117,7 +117,7 @@ export class MachineActivity implements HostedObserver {
   }
 
   diverged(message: string): void {
-    this.#environment.log('error', message);
+    this.#environment.log(this.#isLeader() ? 'error' : 'warn', message);
   }
 
   accepted(machine: string): void {

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import {
   connect,
   defineStateMachine,
@@ -55,6 +57,8 @@ const LOCAL = { consistency: 'local' } as const;
 export class Cluster implements AsyncDisposable {
   readonly nodes: Map<string, HoldfastNode> = new Map();
   readonly #path = mkdtempSync(join(tmpdir(), 'holdfast-healing-'));
+  readonly log: string[] = [];
+  readonly #stores = new Map<string, FileLogStore>();
   #peers: Record<string, string> = {};
   #more = {};
 
@@ -81,6 +85,11 @@ export class Cluster implements AsyncDisposable {
     return this;
   }
 
+  /** Like `begin`, but nodes that diverge stay so: see `withholdState`. */
+  async beginStuck(...args: Parameters<Cluster['begin']>): Promise<this> {
+    return (await this.begin(...args)).withholdState();
+  }
+
   get endpoints(): string[] {
     return Object.values(this.#peers);
   }
@@ -97,6 +106,7 @@ export class Cluster implements AsyncDisposable {
       ...this.#more,
     };
     const store = new FileLogStore({ path: join(this.#path, id) });
+    this.#stores.set(id, store);
     const options = {
       id,
       peers: this.#peers,
@@ -104,7 +114,7 @@ export class Cluster implements AsyncDisposable {
       settings,
       http: true,
       etcd: true,
-      log: () => undefined,
+      log: (level: string, line: string) => void this.log.push(`${id} ${level} ${line}`),
     };
     this.nodes.set(id, await Holdfast.start({ ...options, machines: { orders } }));
   }
@@ -117,6 +127,16 @@ export class Cluster implements AsyncDisposable {
     await this.node(id).stop();
     if (isEmptied) rmSync(join(this.#path, id), { recursive: true });
     await this.start(id, orders);
+  }
+
+  /** One snapshot of `a` fails. Until the next, diverged followers cannot fetch its state. */
+  async withholdState(): Promise<this> {
+    const store = this.#stores.get('a')!;
+    await this.node('a').registry.put('unsaved', '');
+    const failing = mock.method(store, 'saveSnapshot', () => Promise.reject(new Error('no space')));
+    await assert.rejects(this.node('a').saveSnapshot(), /no space/);
+    failing.mock.restore();
+    return this;
   }
 
   async order(...amounts: number[]): Promise<void> {
@@ -134,6 +154,14 @@ export class Cluster implements AsyncDisposable {
     );
     assert.deepEqual([response.status, node.status().ready], [503, false]);
     return node.machine(right).query(undefined, LOCAL).then(String, String);
+  }
+
+  /** Waits until the node has logged a divergence, and serves these prices by itself. */
+  async repaired(id: string, prices: readonly number[]): Promise<void> {
+    const isWarning = (line: string) => line.startsWith(`${id} `) && /diverged from/.test(line);
+    await until(`${id} to diverge`, () => this.log.some(isWarning));
+    const served = () => this.node(id).machine(right).query(undefined, LOCAL).catch(String);
+    await until(`the state on ${id}`, async () => isDeepStrictEqual(await served(), prices));
   }
 
   /** All nodes are ready, serve these prices, take a further command, and have equal states. */

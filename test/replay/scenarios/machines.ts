@@ -174,6 +174,7 @@ function digests(log: Recorder): void {
   });
   for (const machine of [MIGRATING, MACHINE]) log.send({ type: 'acceptMachine', machine });
   if (log.level >= 5) log.send({ type: 'acceptMachine', machine: MACHINE, revision: 100 });
+  if (log.level >= 6) log.send({ type: 'acceptMachine', machine: MACHINE, revision: 'date' });
 }
 
 export const MACHINES: readonly Scenario[] = [

@@ -52,16 +52,24 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
     level: levelFor('machineDigests'),
     isLogged: true,
     bufferHint: ({ machine }) => machine.length,
-    levelOf: ({ revision }) => levelFor(revision === undefined ? 'machineDigests' : 'netDigests'),
+    levelOf: ({ revision }) =>
+      levelFor(
+        revision === 'date'
+          ? 'datedAccept'
+          : revision === undefined
+            ? 'machineDigests'
+            : 'netDigests',
+      ),
     write(writer, { machine, revision }) {
       writer.byteString(machine);
-      if (revision !== undefined) writer.varint(revision);
+      if (revision !== undefined) writer.varint(revision === 'date' ? 0 : revision);
     },
-    read: (reader, level) => ({
-      type: 'acceptMachine',
-      machine: reader.byteString(),
-      ...(reader.remaining > 0 && supports(level, 'netDigests') && { revision: reader.varint() }),
-    }),
+    read(reader, level) {
+      const command = { type: 'acceptMachine', machine: reader.byteString() } as const;
+      if (reader.remaining === 0 || !supports(level, 'netDigests')) return command;
+      const revision = reader.varint() || (supports(level, 'datedAccept') ? 'date' : 0);
+      return { ...command, revision };
+    },
   },
   resetMachineDate: {
     number: 55,
