@@ -3,6 +3,9 @@ import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts'
 import type { Fleet } from './fleet.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
 
+/** The leader knows the ages of replicas only roughly. */
+const MARGIN_MS = 2_000;
+
 /** The running replicas whose store is the one that this membership lists for them. */
 function presentIn(fleet: Fleet, membership: Membership): SimulatedReplica[] {
   return fleet.all().filter(({ id, view }) => {
@@ -53,6 +56,28 @@ export function hasLostMajority(fleet: Fleet): boolean {
       return ids.length > 0 && 2 * count <= ids.length;
     });
   });
+}
+
+/** Why a replica should not have got the vote that this membership adds; undefined if it should. */
+export function voteFault(
+  fleet: Fleet,
+  before: Membership,
+  { voters }: Membership,
+): string | undefined {
+  const { world, scenario } = fleet;
+  const { voteDelayMs = 0 } = scenario.settings;
+  const votes = ({ id }: SimulatedReplica): boolean => voters.includes(id as NodeId);
+  const staying = fleet.all().filter(({ isLeaving }) => !isLeaving);
+  for (const one of staying.filter(votes)) {
+    const isProven = world.now - one.readyAtMs > voteDelayMs - MARGIN_MS;
+    if (isProven || before.voters.includes(one.id as NodeId)) continue;
+    const seniors = staying.filter(({ readyAtMs }) => readyAtMs < one.startedAtMs - MARGIN_MS);
+    if (voters.length === 2 && seniors.some(votes)) return `${one.id} is new, and the second voter`;
+    // A stopping voter may not have time to wait for the copy to a spare.
+    const passed = seniors.find((senior) => !votes(senior) && scenario.fillMs === 0);
+    if (passed !== undefined) return `${one.id} is new, and votes instead of ${passed.id}`;
+  }
+  return undefined;
 }
 
 /** Why this survivor should not have recovered the cluster; undefined if it was right to. */

@@ -5,7 +5,7 @@ import type { Violation } from '../simulation/run-record.ts';
 import { Clients } from './clients.ts';
 import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
-import { copiesOf, hasLostMajority, membershipFault, recoveryFault } from './health.ts';
+import { copiesOf, hasLostMajority, membershipFault, recoveryFault, voteFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
 import { badRelease, disaster, firstStart, reboot } from './mishaps.ts';
 import { OUTAGES, recover, type Stage } from './outages.ts';
@@ -96,6 +96,10 @@ class ReplicaRun {
       this.#neighbor = Object.assign(new Orchestrator(other), { size, surge: 1 });
     }
     fleet.onReady = (replica) => this.#checkReady(replica);
+    fleet.safety.onCommitted = (before, after) => {
+      const fault = this.#mayLose ? undefined : voteFault(fleet, before, after);
+      if (fault !== undefined) fleet.violations.report('proven-votes', fault);
+    };
     fleet.safety.onNewCluster = (survivor) => {
       const fault = survivor && recoveryFault(fleet, survivor);
       if (fault !== undefined) fleet.violations.report('recovers-well', fault);

@@ -60,6 +60,7 @@ export class ReplicaSafety {
   isBeyondAssumption = false;
   /** Called before a new cluster begins: with the survivor that recovers, or without one. */
   onNewCluster: (survivor?: SimulatedReplica) => void = () => {};
+  onCommitted: (before: Membership, after: Membership) => void = () => {};
   readonly #fleet: FleetView;
   /** The highest term of all earlier clusters. */
   #earlierTerm = 0;
@@ -173,6 +174,7 @@ export class ReplicaSafety {
     const before = this.cluster.membership;
     this.cluster.memberships.push(logged);
     if (JSON.stringify(before) === JSON.stringify(logged.membership)) return;
+    if (before !== undefined) this.onCommitted(before, logged.membership);
     this.cluster.changedAtMs = this.#fleet.world.now;
     const joint = outgoing.length === 0 ? '' : ` and ${outgoing.join()}`;
     this.#fleet.note(`committed: voters ${voters.join()}${joint}; standbys ${learners.join()}`);

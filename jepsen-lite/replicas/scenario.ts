@@ -142,7 +142,7 @@ export function drawScenario(seed: number): Scenario {
 }
 
 function drawMishap(dice: RandomSource, { size, isEphemeral }: Omit<Scenario, Mishaps>): Change {
-  if (!isEphemeral && size === 3 && dice.chance(0.3)) return { type: 'reboot' };
+  if (!isEphemeral && size === 3 && dice.chance(0.5)) return { type: 'reboot' };
   if (isEphemeral && size > 2 && dice.chance(0.5)) {
     const survivors = 1 + dice.below(size - 2);
     return { type: 'disaster', survivors, staysListed: dice.chance(0.3) };
