@@ -173,6 +173,13 @@ const bugs: readonly Mutant[] = [
     replacement: 'compareLogs(a, b) ||',
   },
   {
+    id: 'recovery-frees-locks',
+    breaks: 'a recovered cluster grants a lock before the TTL of its former holder has passed',
+    file: 'src/registry/recovery-hold.js',
+    text: 'time + owner.ttlMs + terms.delayMs',
+    replacement: 'time',
+  },
+  {
     id: 'yields-for-ever',
     breaks: 'the replicas wait for the lowest address, although its discovery fails',
     file: 'src/replica/initiative.js',

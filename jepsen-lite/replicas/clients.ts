@@ -1,12 +1,7 @@
 /** The clients of one cluster: real clients outside the service, which find it by discovery. */
-import { Endpoints } from '../../src/client/link/endpoints.ts';
-import type { RegistryClient } from '../../src/client/registry-client.ts';
 import type { Operation } from '../history/operation.ts';
-import { ClientConnection, type ConnectionHost } from '../simulation/client-connection.ts';
-import { simulatedRegistry } from '../simulation/client.ts';
 import { SimulatedProcess } from '../simulation/process-clock.ts';
 import { Recorder } from '../simulation/recorder.ts';
-import { ignore } from '../simulation/unobserved.ts';
 import { ClientRecord } from '../workloads/client-record.ts';
 import { evaluate } from '../workloads/evaluate.ts';
 import { registerWorkload } from '../workloads/register.ts';
@@ -14,6 +9,7 @@ import { setWorkload } from '../workloads/set.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
 import type { Fleet } from './fleet.ts';
 import { BALLAST } from './scenario.ts';
+import { ServiceLink } from './service-link.ts';
 
 const CLIENTS = 2;
 /** Stretches the pauses of the workloads, since a deploy takes long. */
@@ -24,7 +20,7 @@ export class Clients {
   readonly #incarnation: SimulatedProcess;
   readonly #recorder: Recorder;
   readonly #workload: Workload;
-  readonly #connections = new Set<ClientConnection>();
+  readonly #link: ServiceLink;
   readonly #prober: WorkloadContext;
   #isStarted = false;
 
@@ -33,12 +29,8 @@ export class Clients {
     this.#incarnation = new SimulatedProcess(fleet.world, 'clients', { wakes: true });
     this.#recorder = new Recorder(fleet.world, undefined);
     this.#workload = fleet.scenario.workload === 'set' ? setWorkload() : registerWorkload();
+    this.#link = new ServiceLink(fleet, this.#incarnation);
     this.#prober = this.#context();
-    fleet.onReset = (address) => {
-      for (const connection of this.#connections) {
-        if (connection.node?.address === address) connection.reset('connection reset');
-      }
-    };
   }
 
   history(): Operation[] {
@@ -75,15 +67,14 @@ export class Clients {
 
   /** Ends the clients, and checks what they have seen. */
   end(): void {
-    this.#incarnation.end();
-    for (const connection of this.#connections) connection.close();
+    this.#link.end();
     const { broken } = evaluate(this.#workload, this.history());
     if (broken !== undefined) this.#fleet.violations.report(broken.checker, broken.message);
   }
 
   #context(): WorkloadContext {
     const incarnation = this.#incarnation;
-    const registry = this.#registry();
+    const registry = this.#link.registry();
     const record = new ClientRecord(this.#recorder, 'any');
     return {
       registry,
@@ -94,44 +85,6 @@ export class Clients {
       stopped: () => incarnation.over,
       invoke: (f, what, call, output) => record.invoke(f, what, call, output),
       note: (f, what) => record.note(f, what),
-    };
-  }
-
-  #registry(): RegistryClient {
-    const incarnation = this.#incarnation;
-    const host = this.#host();
-    const endpoints = new Endpoints([], incarnation, () =>
-      this.#fleet.discovery.lookUp(incarnation),
-    );
-    return simulatedRegistry({
-      incarnation,
-      endpoints,
-      open: (address, events) => new ClientConnection(host, incarnation, address, events),
-      options: { requestTimeout: '10s', sessionTtl: '30s' },
-      connectTimeoutMs: 1_000,
-      silenceMs: 2_000,
-    });
-  }
-
-  /**
-   * Returns the simulated network for client connections. Here a spare rejects a connection,
-   * whereas a real spare names the leader.
-   */
-  #host(): ConnectionHost {
-    const { world, network, running, dark } = this.#fleet;
-    return {
-      world,
-      random: world.random,
-      latencyMs: () => network.latencyMs(world.random),
-      nodeAt: (address) => {
-        const node = running.get(address)?.node;
-        return node?.isStarted === true ? node : undefined;
-      },
-      respondsAt: (address) => !dark.has(address),
-      opened: (connection) => this.#connections.add(connection),
-      closed: (connection) => this.#connections.delete(connection),
-      broken: ignore,
-      acceptedDamage: ignore,
     };
   }
 }

@@ -38,7 +38,7 @@ export class Fleet implements FleetView {
   /** The maximum extra delay of a response to an offer, in ms. */
   responseDelayMs = 0;
   /** Called when the connections of clients to an address break. */
-  onReset: (address: string) => void = ignore;
+  readonly onReset: Set<(address: string) => void> = new Set();
   onReady: (replica: SimulatedReplica) => void = ignore;
 
   constructor(site: Site, scenario: Scenario, letter: string) {
@@ -56,6 +56,10 @@ export class Fleet implements FleetView {
 
   all(): SimulatedReplica[] {
     return [...this.running.values()];
+  }
+
+  reset(address: string): void {
+    for (const listener of this.onReset) listener(address);
   }
 
   met(situation: string): void {

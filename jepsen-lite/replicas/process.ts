@@ -138,7 +138,7 @@ export class ReplicaProcess implements SimulatedReplica {
     if (fleet.scenario.isInMemory) this.setup.disk.replace(undefined);
     fleet.running.delete(this.address);
     if (power) fleet.dark.add(this.address);
-    else fleet.onReset(this.address);
+    else fleet.reset(this.address);
     this.#exited(why);
   }
 
@@ -250,7 +250,7 @@ export class ReplicaProcess implements SimulatedReplica {
         await node?.stop();
         this.#fleet.safety.observe(this);
         this.node = undefined;
-        if (!this.incarnation.over) this.#fleet.onReset(this.address);
+        if (!this.incarnation.over) this.#fleet.reset(this.address);
       },
     };
   }

@@ -7,6 +7,7 @@ import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault, recoveryFault, voteFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
+import { HOLDER_TTL_MS, Holders } from './holders.ts';
 import { badRelease, disaster, firstStart, reboot } from './mishaps.ts';
 import { OUTAGES, recover, type Stage } from './outages.ts';
 import { HAND_OVER_MS } from './process.ts';
@@ -74,6 +75,7 @@ class ReplicaRun {
   readonly #orchestrator: Orchestrator;
   /** The orchestrator of the second service, which deploys during each step of the first. */
   readonly #neighbor: Orchestrator | undefined;
+  readonly #holders: Holders;
   #clients: Clients | undefined = undefined;
   /** The highest fencing token so far, in any cluster. */
   #token = 0;
@@ -89,6 +91,7 @@ class ReplicaRun {
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
     this.#orchestrator = new Orchestrator(fleet);
+    this.#holders = new Holders(fleet);
     const { neighborSize: size } = fleet.scenario;
     if (size > 0) {
       const other = new Fleet(fleet.site, { ...fleet.scenario, size, fillMs: 0 }, 'n');
@@ -107,6 +110,7 @@ class ReplicaRun {
         fleet.violations.report('no-loss', 'the cluster is lost in a step without crashes');
       }
       this.#endClients();
+      this.#holders.clusterEnds(survivor);
     };
   }
 
@@ -369,9 +373,13 @@ class ReplicaRun {
       (given) => (token = given),
       (error: unknown) => violations.report('liveness', `a call fails: ${messageOf(error)}`),
     );
-    await this.#until(() => token !== undefined, STEP_MS);
+    if (scenario.isEphemeral) this.#holders.acquire();
+    // After a recovery, locks wait for their former holders.
+    const isDone = (): boolean => token !== undefined && !this.#holders.isWaiting;
+    await this.#until(isDone, STEP_MS + HOLDER_TTL_MS);
     if (this.#isOver) return;
-    if (token === undefined) return violations.report('liveness', 'the cluster does not serve');
+    if (token === undefined || this.#holders.isWaiting)
+      return violations.report('liveness', 'the cluster does not serve');
     if (token <= this.#token) {
       violations.report('tokens-grow', `the token ${token} follows the token ${this.#token}`);
     }

@@ -11,6 +11,8 @@ import { relationOf, type Relation } from './recognition.ts';
 
 /** The longest wait for discovery and its addresses before a node resumes on its store. */
 const SURVEY_MS = 3_000;
+/** The same, where survivors may have recovered the cluster while this replica was down. */
+const CAREFUL_SURVEY_MS = 30_000;
 /** A deposed leader steps down within this time, so one that still leads has its own cluster. */
 const RIVAL_MS = 5_000;
 /** The digits of a date in a start id, so that the ids sort by date. */
@@ -45,7 +47,8 @@ export class Affiliation {
     this.startId = `${date}-${environment.newId()}`;
     this.#parts = parts;
     this.boundId = settings.storedClusterId;
-    if (this.boundId !== '') this.#surveysUntilMs = environment.now() + SURVEY_MS;
+    const surveyMs = this.mayRecover ? CAREFUL_SURVEY_MS : SURVEY_MS;
+    if (this.boundId !== '') this.#surveysUntilMs = environment.now() + surveyMs;
   }
 
   /** The id of this replica's cluster; '' while it has none. */
@@ -114,12 +117,10 @@ export class Affiliation {
     const other = neighbors.responses().find((one) => this.#relation(one) === 'other-cluster');
     if (other !== undefined && this.#parts.settings.isEphemeral === true && this.mayCreate)
       return { type: 'outlived', address: other.address };
-    const isComplete = neighbors.all().every(({ result }) => result);
-    const isLate = environment.now() >= (this.#surveysUntilMs ?? 0);
-    // Survivors may have recovered the cluster while this replica was down, so it must ask them.
-    const isOver = this.mayRecover
-      ? isComplete && !('reason' in listing.discovered) && listing.discovered.length > 0
-      : (isComplete && listing.hasTried) || isLate;
+    const { discovered, hasTried } = listing;
+    const hasList = this.mayRecover ? !('reason' in discovered) && discovered.length > 0 : hasTried;
+    const isComplete = hasList && neighbors.all().every(({ result }) => result);
+    const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
     if (!isOver) return { type: 'surveying' };
     this.resume();
     return undefined;

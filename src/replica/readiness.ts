@@ -87,7 +87,10 @@ export function waitsFor(wait: Readiness): string {
     case 'discovery-fails':
       return `discovery fails: ${wait.reason}`;
     case 'leaderless':
-      return describeOutage(wait.outage, `no leader of its cluster ${wait.clusterId} responds`);
+      return describeOutage(
+        wait.outage,
+        `no leader of its cluster ${wait.clusterId}`.trim() + ' responds',
+      );
     case 'abstains':
       return 'it was unable to start a cluster, and waits to see whether another replica has';
     case 'restored':

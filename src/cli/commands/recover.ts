@@ -75,8 +75,8 @@ On Windows, in a mount point, or if the parent cannot be written, the old store 
 holdfast.before-recovery. Without a writable parent, the backup is there too: holdfast.rescued.hfb.
 
 Replicas keep running instead: give --discover in place of --data, and with TLS their own
-certificate. The command prints what would be lost. With --abandon, the replica with the most
-up-to-date log begins the new cluster, and all others join it.
+certificate. HOLDFAST_CLUSTER can give their name. The command prints what would be lost. With
+--abandon, the replica with the most up-to-date log begins the new cluster, and all others join it.
 ${examples(
   'holdfast recover --data data/a data/b',
   'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
@@ -124,7 +124,7 @@ async function recoverRunning(flags: RecoverFlags, command: Command): Promise<vo
     throw usageError(`recover needs ${choice}`);
   }
   const { recoverReplicas } = await import('../recover-replicas.ts');
-  const { cluster: clusterName = 'holdfast', abandon } = flags;
+  const { cluster: clusterName = process.env['HOLDFAST_CLUSTER'] || 'holdfast', abandon } = flags;
   await recoverReplicas({ target, clusterName, abandon, format: options.format });
 }
 
