@@ -138,12 +138,10 @@ async function waitsForUnknownHolders(): Promise<void> {
   assert.match(recoveryNote(spare.status().replica!.recovery, Date.now()), /all earlier data/);
   const runs: boolean[] = [];
   spare.jobs.queue('mail').work((_, run) => runs.push(follows(run, former.run)));
-  // Jobs need the cluster's level to have risen.
-  const added = until('jobs', () => spare.jobs.queue('mail').add('first'), { retriesErrors: true });
+  await spare.jobs.queue('mail').add('first');
   const { token } = await spare.registry.acquire('mail', {});
   assert.ok(former.lock.signal.aborted);
   assert.ok(token > former.lock.token);
-  await added;
   await until('the job', () => runs.length > 0);
   assert.deepEqual(runs, [true]);
 }

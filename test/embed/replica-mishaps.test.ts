@@ -56,6 +56,7 @@ void describe('mishaps', { concurrency: true }, () => {
       nodes.filter((node) => node !== spare),
     );
     assert.equal((await spare!.registry.get('kept', { timeout: '20s' }))?.text(), 'yes');
+    await spare!.jobs.queue('mail').add('first');
     await logged(service, /^warn a majority of the voters is gone/);
   });
 

@@ -2,7 +2,7 @@
  * Decides when the cluster's level (its version) and the state machine's version may be raised, and
  * raises them on the leader.
  */
-import { FIRST_LEVEL, HoldfastError, releaseOf, supports } from '../../base/index.ts';
+import { FIRST_LEVEL, HoldfastError, isRecovered, releaseOf, supports } from '../../base/index.ts';
 import {
   FIRST_MACHINE_VERSION,
   levelOf,
@@ -187,8 +187,10 @@ export class ClusterLevel {
    * Whether the cluster is new and has no data: its log holds only the first entry of each term.
    */
   isUnused(): boolean {
-    const { snapshotIndex, lastIndex } = this.#raft;
-    if (!this.#isNew || this.#raft.termAt(snapshotIndex) !== NO_TERM) return false;
+    const { snapshotIndex, lastIndex, membership } = this.#raft;
+    // A spare that recovers a cluster knows no level.
+    const isBlank = isRecovered(membership.clusterId) && membership.level === undefined;
+    if (!isBlank && (!this.#isNew || this.#raft.termAt(snapshotIndex) !== NO_TERM)) return false;
     for (let index = snapshotIndex + 1; index <= lastIndex; index++) {
       const [before, term] = [index - 1, index].map((at) => this.#raft.termAt(at as LogIndex));
       if (term === before) return false;
