@@ -2,7 +2,7 @@
  * What the responses of a cluster's replicas show while the asker has no leader. A replica that
  * waits, a survivor that recovers, and the command `recover` all use these functions.
  */
-import type { OfferResponse, Voter } from '../transport/index.ts';
+import type { OfferResponse, Stance, Voter } from '../transport/index.ts';
 import type { Outage } from './readiness.ts';
 
 /** Why a cluster must not be recovered now, and the replica that shows it. */
@@ -61,7 +61,8 @@ export function outageOf(responses: readonly OfferResponse[], clusterId?: string
   const voters = survivors.find(({ node }) => node?.electorates)?.node?.electorates?.flat() ?? [];
   const missing = voters.filter((voter) => !survivors.some((one) => isVoter(one, voter)));
   const names = new Set(missing.map(({ id, address }) => `${id} at ${address}`));
-  const isAutomatic = chosenAmong(survivors) !== undefined;
+  // One that abstains goes on once it can.
+  const isAutomatic = chosenAmong(survivors, ['recovers', 'abstains']) !== undefined;
   return { type: 'lost-majority', missing: [...names], isAutomatic };
 }
 
@@ -70,10 +71,15 @@ export function outageOf(responses: readonly OfferResponse[], clusterId?: string
  * replaces the data of another whose options forbid it, or whose release knows no such rule.
  * @param survivors as `survivorsOf` returns them
  */
-export function chosenAmong(survivors: readonly OfferResponse[]): OfferResponse | undefined {
+export function chosenAmong(
+  survivors: readonly OfferResponse[],
+  willing: readonly (Stance | undefined)[] = ['recovers'],
+): OfferResponse | undefined {
   const complete = survivors.find(({ stance }) => stance === 'continues');
   const isVetoed = survivors.some(({ node, stance = 'manual' }) => node && stance === 'manual');
-  return complete ?? (isVetoed ? undefined : survivors.find(({ stance }) => stance === 'recovers'));
+  return (
+    complete ?? (isVetoed ? undefined : survivors.find(({ stance }) => willing.includes(stance)))
+  );
 }
 
 /** Whether enough of its voters run to elect this replica, by Raft's rules. */

@@ -167,7 +167,8 @@ function describeLoss({ missing, isAutomatic, gap }: LostMajority): string {
   const heals = `${text}. Once they are gone for good, a survivor recovers the cluster by itself`;
   if (gap === undefined) return heals;
   if (gap.type !== 'silent') return `${heals}, but ${waitsFor(gap)}`;
-  return `${heals}. These must respond, or leave discovery: ${listOf(gap.neighbors)}`;
+  const closed = closedPorts(gap.neighbors, gap.vacantAfterMs);
+  return `${heals}. These must respond, or leave discovery: ${listOf(gap.neighbors)}${closed}`;
 }
 
 function describeSilence(silent: readonly Silent[], vacantAfterMs: number): string {
@@ -183,10 +184,15 @@ function describeSilence(silent: readonly Silent[], vacantAfterMs: number): stri
     const changes = 'If this deploy turns TLS on or off, or changes its CA or names';
     return `${waits}. ${changes}, ${NO_ROLLING_CHANGE}`;
   }
-  if (!silent.some(({ isVacant }) => isVacant)) return waits;
-  if (vacantAfterMs === Infinity) return `${waits}. Discovery must list only replicas`;
-  const seconds = vacantAfterMs / 1_000;
-  return `${waits}. A port that is closed for ${seconds} s counts as no replica`;
+  const isEndless = vacantAfterMs === Infinity && silent.some(({ isVacant }) => isVacant);
+  return (
+    waits + (isEndless ? '. Discovery must list only replicas' : closedPorts(silent, vacantAfterMs))
+  );
+}
+
+function closedPorts(silent: readonly Silent[], vacantAfterMs: number): string {
+  if (vacantAfterMs === Infinity || !silent.some(({ isVacant }) => isVacant)) return '';
+  return `. A port that is closed for ${vacantAfterMs / 1_000} s counts as no replica`;
 }
 
 function listOf(silent: readonly Silent[]): string {

@@ -61,9 +61,9 @@ export function recoveryBlocker(view: SurvivorView): Outage | undefined {
   const others = responses.filter((one) => one.startId !== own.startId && counts(one));
   const survivors = survivorsOf([own, ...others]);
   const outage = outageOf(survivors, own.clusterId);
-  const chosen = chosenAmong(survivors);
-  if (outage.type !== 'lost-majority' || chosen === undefined) return outage;
+  if (outage.type !== 'lost-majority' || !outage.isAutomatic) return outage;
   const gap = survivorGap(view);
-  if (gap !== undefined) return { ...outage, gap };
+  const chosen = chosenAmong(survivors);
+  if (gap !== undefined || chosen === undefined) return { ...outage, gap };
   return chosen === own ? undefined : { type: 'recovers', address: chosen.address };
 }

@@ -135,6 +135,8 @@ test('[REPLICA-77] the survivor of two goes before a standby with a longer log',
 
 test('[REPLICA-124] a replica that abstains holds nobody up, and keeps its word', () => {
   assert.equal(decision(survivor('a', 7), [survivor('s', 9, { stance: 'abstains' })]), 'acts');
+  const allAbstain = decision(survivor('a', 7, { stance: 'abstains' }), [SILENT]);
+  assert.match(allAbstain, /by itself\. These must respond.*\(timeout\)$/);
   const abstention = new Abstention();
   for (const seconds of [0, 4, 10, 14, 18]) abstention.hindered(seconds * 1_000, 10_000);
   abstention.responded(18_000);
