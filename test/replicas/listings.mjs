@@ -14,6 +14,7 @@ import { untilWith } from '../../dist/test/support/until.js';
 /** The limit only ends a run that hangs. */
 export const until = untilWith({ withinMs: 120_000, everyMs: 50 });
 
+const TUTORIAL = 'docs/developers/tutorials/replicas.md';
 const WRITE_EVERY_MS = 100;
 
 /** The service that the manual leaves to its reader. As in Fastify, `close` waits for streams. */
@@ -22,7 +23,9 @@ import { createServer } from 'node:http';
 
 const server = createServer((request, response) => {
   if (request.url !== '/events') {
-    return response.end(JSON.stringify({ pid: process.pid, role: node.status().role }));
+    const { role, replica } = node.status();
+    const isVoter = replica.role === 'voter';
+    return response.end(JSON.stringify({ pid: process.pid, role, isVoter }));
   }
   response.writeHead(200, { 'content-type': 'text/event-stream' });
   setInterval(() => response.write(\`data: \${server.listening ? 'serves' : 'drains'}\\n\\n\`), 250);
@@ -43,6 +46,16 @@ export function listing(page, mark, replaced = {}) {
   return text;
 }
 
+/** jobs.mjs of the page "Replicas". */
+export function tutorialWith(discover, replaced) {
+  return listing(TUTORIAL, '// jobs.mjs', { 'local:7521-7529': discover, ...replaced });
+}
+
+/** server.mjs of that page, which imports jobs.mjs from this path. */
+export function serviceFor(path) {
+  return SERVICE + listing(TUTORIAL, "from './jobs.mjs'", { './jobs.mjs': path });
+}
+
 /** Sends a request on a connection of its own. Resolves to undefined if that fails. */
 export function request(port, path = '/') {
   return new Promise((resolve) => {
@@ -55,7 +68,7 @@ export function request(port, path = '/') {
   });
 }
 
-/** The `pid` and the Raft `role` of the process that responds at a service's port. */
+/** The `pid`, the Raft `role` and `isVoter` of the process that responds at a service's port. */
 export async function responder(port) {
   const response = await request(port);
   await response?.ended;
@@ -86,16 +99,12 @@ export class Scenario {
 
   /**
    * Writes jobs.mjs and server.mjs of the page "Replicas", and returns their `discover`.
-   * `declarations` are further lines of jobs.mjs.
+   * `declarations` are further lines of jobs.mjs, and `replaced` changes it.
    */
-  async writeJobs(declarations = '') {
+  async writeJobs(declarations = '', replaced = {}) {
     const discover = await freeRange();
-    const page = 'docs/developers/tutorials/replicas.md';
-    this.write(
-      'jobs.mjs',
-      listing(page, '// jobs.mjs', { 'local:7521-7529': discover }) + declarations,
-    );
-    this.write('server.mjs', SERVICE + listing(page, "from './jobs.mjs'"));
+    this.write('jobs.mjs', tutorialWith(discover, replaced) + declarations);
+    this.write('server.mjs', serviceFor('./jobs.mjs'));
     return discover;
   }
 
@@ -119,9 +128,13 @@ export class Scenario {
   }
 
   /** Starts server.mjs, and resolves once it listens. */
-  async startService(variables) {
-    const service = this.start(['server.mjs'], variables);
-    const port = () => /listens at (\d+)/.exec(service.output)?.[1];
+  startService(variables) {
+    return this.listening(this.start(['server.mjs'], variables));
+  }
+
+  /** Resolves to a started service with its `port`, once it listens. */
+  async listening(service) {
+    const port = () => /^listens at (\d+)$/m.exec(service.output)?.[1];
     await until('a service listens', () => port() ?? service.hasEnded);
     assert.ok(!service.hasEnded, service.output);
     return Object.assign(service, { port: port() });
@@ -132,7 +145,7 @@ export class Scenario {
    * `check` waits for a further write, and then looks for all of them.
    */
   async writeSteadily(options) {
-    const client = await connect(options);
+    const client = await until('a client connects', () => connect(options).catch(() => undefined));
     const acknowledged = [];
     const stopping = new AbortController();
     this.defer(() => (stopping.abort(), client.close()));

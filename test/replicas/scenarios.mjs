@@ -10,7 +10,9 @@ import { shared } from './common.mjs';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
+import { MISHAPS } from './mishaps.mjs';
 import { pm2For } from './pm2.mjs';
+import { untilVoters } from './pods.mjs';
 
 const MAX_SCENARIO_MS = 480_000;
 
@@ -114,12 +116,17 @@ async function reloadUnderPm2(scenario, isLong, installed, instances) {
   return check();
 }
 
-/** The leader and the follower die in turns. Every third successor starts after the healing. */
+/**
+ * The leader and the follower die in turns, once both vote: until then the second may lack writes.
+ * Every third successor starts after the healing.
+ */
 async function killOneOfTwo(scenario, isLong) {
-  const discover = await scenario.writeJobs();
+  const soonProven = { 'create: true,': 'create: true, settings: { voteDelayMs: 2_000 },' };
+  const discover = await scenario.writeJobs('', soonProven);
   let pair = await times(2, () => scenario.startService());
   const check = await scenario.writeSteadily({ discover });
   for (let kill = 0; kill < (isLong ? 10 : 3); kill++) {
+    await untilVoters(pair, 2);
     const [leader, follower] = await until('one of the two leads', async () => {
       const roles = await Promise.all(pair.map(async ({ port }) => (await responder(port))?.role));
       return roles.includes('leader') && (roles[0] === 'leader' ? pair : pair.toReversed());
@@ -134,7 +141,7 @@ async function killOneOfTwo(scenario, isLong) {
 }
 
 /**
- * Runs the scenarios side by side, and returns whether all have passed.
+ * Runs the scenarios side by side, in two groups, and returns whether all have passed.
  * `word` selects them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
  * the log of each that fails.
  */
@@ -149,14 +156,18 @@ export async function runScenarios({ isLong, word, pm2, logs }) {
     'jobs: one ends its process': poisonJob,
     'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
   };
-  const results = await inPackage((directory) => {
-    const chosen = Object.entries(scenarios).filter(([name]) => name.includes(word));
-    assert.ok(chosen.length > 0, `no scenario has '${word}' in its name`);
-    const runs = chosen.map(([name, work], i) => {
-      const scenario = new Scenario(join(directory, String(i)));
-      return passes(name, scenario, work, join(logs, `scenario-${i}.log`));
-    });
-    return Promise.all(runs);
+  const [first, second] = [scenarios, MISHAPS].map((group) =>
+    Object.entries(group).filter(([name]) => name.includes(word)),
+  );
+  assert.ok(first.length + second.length > 0, `no scenario has '${word}' in its name`);
+  let count = 0;
+  const results = await inPackage(async (directory) => {
+    const run = ([name, work]) => {
+      const scenario = new Scenario(join(directory, String(++count)));
+      return passes(name, scenario, work, join(logs, `scenario-${count}.log`));
+    };
+    // All processes at once would overload two cores.
+    return [...(await Promise.all(first.map(run))), ...(await Promise.all(second.map(run)))];
   });
   return !results.includes(false);
 }
