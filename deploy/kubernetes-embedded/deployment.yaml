@@ -9,11 +9,17 @@ spec:
   strategy:
     type: RollingUpdate
     rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
+  # A release that crashes within this time stops no old pod. By the end of a deploy of three or more pods, the first new
+  # ones have also been ready for the minute after which a replica is preferred as a voter.
+  minReadySeconds: 30
   selector:
     matchLabels: { app.kubernetes.io/name: app }
   template:
     metadata:
-      labels: { app.kubernetes.io/name: app }
+      labels:
+        app.kubernetes.io/name: app
+        # Only for the headless service. Do not add it to the selector above, which cannot change.
+        holdfast: replica
       annotations:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
@@ -47,6 +53,9 @@ spec:
           # Your program must pass these variables to Holdfast as options. The `holdfast` commands read them directly.
           env:
             - { name: HOLDFAST_DISCOVER, value: 'dns:app-replicas:7400' }
+            # Keeps the replicas of different services apart. A rolling deploy cannot change it: replicas that have run
+            # without a name have the name `holdfast`.
+            - { name: HOLDFAST_CLUSTER, value: app }
             # Allows creating a new cluster. For important data, set a deadline shortly after the first deploy instead, such
             # as 2030-01-31T18:00Z.
             - { name: HOLDFAST_CREATE, value: 'true' }

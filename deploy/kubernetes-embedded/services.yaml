@@ -8,7 +8,7 @@ spec:
   ports:
     - { name: web, port: 80, targetPort: web }
 ---
-# Headless service for the `discover` option: its name resolves to the addresses of all pods.
+# Headless service for the `discover` option: its name resolves to the addresses of all replicas.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,6 +17,8 @@ spec:
   clusterIP: None
   # Replicas have to find each other before they are ready.
   publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: app }
+  # The second label leaves out pods from before Holdfast, for which the first replicas would wait. If your pods already have
+  # replicas, first deploy the label, and only then select by it. Otherwise the new replicas do not find the old ones.
+  selector: { app.kubernetes.io/name: app, holdfast: replica }
   ports:
     - { name: holdfast, port: 7400, targetPort: holdfast }

@@ -101,6 +101,10 @@ test('[REPLICA-56] the Deployment finds pods that are not ready, and lets them h
   assert.equal(variables['HOLDFAST_DISCOVER'], `dns:${metadata.name}:${service.ports[0].port}`);
   assert.equal(service.publishNotReadyAddresses, true);
   assert.deepEqual(service.selector, spec.template.metadata.labels);
+  // Pods from before Holdfast have the labels of the Deployment's selector.
+  assert.notDeepEqual(service.selector, spec.selector.matchLabels);
+  assert.ok(variables['HOLDFAST_CLUSTER']);
+  assert.ok(2 * spec.minReadySeconds >= defaultSettings.voteDelayMs / 1000);
   assert.deepEqual(objectsIn('certificate')[0].spec.dnsNames, [
     variables['HOLDFAST_TLS_SERVER_NAME'],
   ]);

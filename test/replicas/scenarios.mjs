@@ -47,6 +47,7 @@ async function deleteWhileStarting(scenario, isLong) {
   scenario.defer(() => dns.close());
   const discover = `dns://${dns.address}/app.test:7400`;
   const variables = {
+    HOLDFAST_CLUSTER: 'app',
     HOLDFAST_DISCOVER: discover,
     HOLDFAST_CREATE: 'true',
     HOLDFAST_ZONE: 'x',
