@@ -1,4 +1,4 @@
-/** The control plane of Kubernetes on loopback. There is no kubelet, so no Pod ever runs. */
+/** The control plane of Kubernetes on loopback. Pods run only with `embedded/kubelet.ts`. */
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,9 +1,12 @@
 /**
  * `npm run test:kubernetes`: the control plane of Kubernetes on three nodes with client
- * certificates, and the move from a real etcd. Exits with 1 at the first step that fails.
+ * certificates, and the move from a real etcd. The last step, `embedded`, runs the scenarios of
+ * `deploy/kubernetes-embedded`. Exits with 1 at the first step that fails.
  *
  * - `--steps a,b`: only these
- * - `--quick`: the short form for CI, without the step `secrets`
+ * - `--scenarios a,b`: only these of the step `embedded`
+ * - `--logs FOLDER`: an existing folder that receives the log of each scenario
+ * - `--quick`: the short form for CI, without the step `secrets`, and with four scenarios
  * - `--programs FOLDER`: the programs of Kubernetes and etcd 3.4, instead of those from conda-forge
  */
 import assert from 'node:assert/strict';
@@ -13,6 +16,8 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { etcdIn, newestEtcd } from '../../bench/peers/newest-etcd.ts';
 import { Guard } from '../../jepsen-lite/real/guard.ts';
+import { runScenarios } from './embedded/run.ts';
+import { SCENARIOS } from './embedded/scenarios.ts';
 import { kill, roll } from './faults.ts';
 import { kubeadm } from './kubeadm.ts';
 import { Lab, type Step } from './lab.ts';
@@ -31,7 +36,9 @@ const STEPS: Record<string, Step> = {
   roll,
   back,
   secrets,
+  embedded: (lab) => runScenarios(lab, scenarios, values.logs),
 };
+const QUICK_SCENARIOS = ['killed-pods', 'first-rollout', 'crash-10', 'failing-successor'];
 const BAD_LINE = /.*(Cache consistency check failed|Observed a panic).*/;
 const SHOWN_LINES = 25;
 
@@ -62,15 +69,19 @@ async function runSteps(lab: Lab, names: readonly string[]): Promise<void> {
   }
 }
 
+function chosen(flag: 'steps' | 'scenarios', all: string[], quick: string[]): string[] {
+  const given = values[flag]?.split(',') ?? (values.quick ? quick : all);
+  if (given.every((name) => all.includes(name))) return given;
+  throw new Error(`--${flag}: choose from ${all.join(', ')}`);
+}
+
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
-  options: { steps: text, programs: text, quick: { type: 'boolean' } },
+  options: { steps: text, scenarios: text, logs: text, programs: text, quick: { type: 'boolean' } },
 });
-const all = Object.keys(STEPS);
-const names = values.steps?.split(',') ?? all.filter((name) => !values.quick || name !== 'secrets');
-if (!names.every((name) => all.includes(name))) {
-  throw new Error(`--steps: choose from ${all.join(', ')}`);
-}
+const quickSteps = Object.keys(STEPS).filter((name) => name !== 'secrets');
+const names = chosen('steps', Object.keys(STEPS), quickSteps);
+const scenarios = chosen('scenarios', Object.keys(SCENARIOS), QUICK_SCENARIOS);
 const folder = resolve(values.programs ?? install());
 const etcds = { oldest: etcdIn(folder), newest: newestEtcd() };
 // Nothing is installed from here on, and reading these certificates slows the start of each node.

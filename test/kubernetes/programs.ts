@@ -6,7 +6,7 @@ import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Guard } from '../../jepsen-lite/real/guard.ts';
 
-const PACKAGES = ['kubernetes-server=1.34.3', 'etcd=3.4.16'];
+const PACKAGES = ['kubernetes-server=1.34.3', 'kubernetes-client=1.34.3', 'etcd=3.4.16'];
 
 /** Returns the folder of the programs. They are kept outside the checkout, for later runs. */
 export function install(): string {
@@ -20,7 +20,8 @@ export function install(): string {
   const { status, error } = spawnSync('micromamba', options, { stdio: 'inherit' });
   if (status !== 0) {
     const why = error === undefined ? `ended with ${status}` : 'is not on the PATH';
-    const programs = 'kube-apiserver, kube-controller-manager, kube-scheduler, kubeadm and etcd';
+    const programs =
+      'kube-apiserver, kube-controller-manager, kube-scheduler, kubeadm, kubectl and etcd';
     throw new Error(
       `micromamba ${why}. Install micromamba, which gets ${PACKAGES.join(' and ')} from ` +
         `conda-forge, or pass --programs with a folder that has ${programs}.`,

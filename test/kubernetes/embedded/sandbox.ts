@@ -1,0 +1,69 @@
+/** What the processes of a Pod see: volumes, variables and a network address. */
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Api } from '../api.ts';
+import type { Container, Pod } from './objects.ts';
+import type { PodNetwork } from './pod-network.ts';
+
+const NETWORK = new URL('./pod-network.js', import.meta.url).href;
+
+export interface Sandbox {
+  /** The options of Node.js that precede a script. */
+  readonly options: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  readonly script: string;
+}
+
+export interface SandboxPlan {
+  readonly pod: Pod;
+  readonly folder: string;
+  readonly network: PodNetwork;
+  /** The program in the container's image. */
+  readonly program: string;
+}
+
+async function writeVolumes(api: Api, { pod, folder }: SandboxPlan): Promise<void> {
+  for (const { name, secret, emptyDir } of pod.spec.volumes ?? []) {
+    assert.ok(secret ?? emptyDir, `the volume ${name} must be a secret or an emptyDir`);
+    mkdirSync(join(folder, name));
+    if (secret === undefined) continue;
+    const path = `/api/v1/namespaces/${pod.metadata.namespace}/secrets/${secret.secretName}`;
+    for (const [file, content] of Object.entries((await api.get(path)).data!)) {
+      writeFileSync(join(folder, name, file), Buffer.from(content, 'base64'));
+    }
+  }
+}
+
+function valueOf(variable: NonNullable<Container['env']>[number], plan: SandboxPlan): string {
+  if (variable.valueFrom === undefined) return variable.value ?? '';
+  const fields: Record<string, string | undefined> = {
+    'metadata.name': plan.pod.metadata.name,
+    'metadata.namespace': plan.pod.metadata.namespace,
+    'spec.nodeName': plan.pod.spec.nodeName,
+    'status.podIP': plan.network.address,
+  };
+  const value = fields[variable.valueFrom.fieldRef?.fieldPath ?? ''];
+  return value ?? assert.fail(`the source of the variable ${variable.name} is not supported`);
+}
+
+/** Mounting needs privileges. Instead, paths in variables and in the program are rewritten. */
+export async function prepareSandbox(api: Api, plan: SandboxPlan): Promise<Sandbox> {
+  const { pod, folder, network, program } = plan;
+  const [{ env: variables = [], volumeMounts = [] }] = pod.spec.containers;
+  mkdirSync(folder, { recursive: true });
+  await writeVolumes(api, plan);
+  const mounted = (path: string): string => {
+    const mount = volumeMounts.find(({ mountPath }) => `${path}/`.startsWith(`${mountPath}/`));
+    return mount ? join(folder, mount.name, path.slice(mount.mountPath.length)) : path;
+  };
+  const script = join(folder, 'main.mjs');
+  writeFileSync(script, program.replaceAll(/(?<=')\/[^']*(?=')/g, mounted));
+  const env = {
+    ...Object.fromEntries(variables.map((one) => [one.name, mounted(valueOf(one, plan))])),
+    HOSTNAME: network.hostname,
+    KUBERNETES_SERVICE_HOST: '127.0.0.1',
+    POD_NETWORK: JSON.stringify(network),
+  };
+  return { options: ['--no-deprecation', '--import', NETWORK], env, script };
+}
