@@ -1,6 +1,6 @@
 /** The command `recover` for running replicas that have lost their majority. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { descendsFrom, HoldfastError } from '../base/index.ts';
+import { descendsFrom, HoldfastError, wasRecoveredFrom } from '../base/index.ts';
 import type { ConnectOptions } from '../client/index.ts';
 import {
   isOpeningStore,
@@ -17,7 +17,7 @@ import { printJson, printLine, type Format } from './output.ts';
 
 const BY_BACKUP = 'see "Recover from a backup" in docs/operators/runbooks/lost-replicas.md';
 const POLL_MS = 200;
-/** How long a silent replica is asked again. It may only be busy, and have the newest writes. */
+/** How long a silent or starting replica is asked again. It may have the newest writes. */
 const SILENT_MS = 10_000;
 /** How long the command waits for the new cluster. The survivor first replays its whole store. */
 const RECOVERY_MS = 300_000;
@@ -43,7 +43,9 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
   const { ask, close } = openOperatorLink(clusterName, target.tls);
   try {
     const results = target.endpoints.map(async (one) => [one, await insist(ask, one)] as const);
-    const findings = findingsOf(await Promise.all(results));
+    const responses = await Promise.all(results);
+    if (abandon !== undefined && reportSuccessor(responses, abandon, format)) return;
+    const findings = findingsOf(responses);
     const { clusterId, survivors, silent } = findings;
     const { id: furthest, endpoint } = survivors[0]!;
     if (abandon !== undefined && abandon !== clusterId) {
@@ -70,10 +72,26 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
   }
 }
 
+/** Reports a cluster that has replaced the abandoned one, as after an automatic recovery. */
+function reportSuccessor(
+  results: readonly (readonly [string, OfferResult])[],
+  clusterId: string,
+  format: Format,
+): boolean {
+  const leaders = results.flatMap(([, one]) => ('id' in one && one.node?.isLeader ? one : []));
+  const leader = leaders.find((one) => wasRecoveredFrom(one.clusterId, clusterId));
+  if (leader === undefined) return false;
+  const { id: furthest, clusterId: successor } = leader;
+  if (format === 'json') printJson({ clusterId, furthest, survivors: [], silent: [], successor });
+  else printLine(`${furthest} leads the new cluster ${successor} already, ${NOT_NEEDED}`);
+  return true;
+}
+
 async function insist(ask: OperatorLink['ask'], endpoint: string): Promise<OfferResult> {
   for (const untilMs = performance.now() + SILENT_MS; ; await sleep(POLL_MS)) {
     const result = await ask(endpoint);
-    const isFinal = !('reason' in result) || result.isRejected || result.isVacant === true;
+    const isFinal =
+      'reason' in result ? result.isRejected || result.isVacant === true : !isOpeningStore(result);
     if (isFinal || performance.now() >= untilMs) return result;
   }
 }

@@ -40,7 +40,7 @@ export interface BootstrapView {
 
 /** Returns what prevents a bootstrap; undefined if nothing does. */
 export function bootstrapBlocker(view: BootstrapView): Wait | undefined {
-  const { id, address, expected = 1 } = view;
+  const { id, address } = view;
   const responses = view.neighbors.flatMap((one) => responseOf(one) ?? []);
   const members = responses.filter(({ hasCluster }) => hasCluster);
   if (members.length > 0) {
@@ -50,10 +50,8 @@ export function bootstrapBlocker(view: BootstrapView): Wait | undefined {
   const gap = silence(view);
   if (gap !== undefined) return gap;
   if (!view.mayCreate) return { type: 'may-not-create' };
-  const unlisted = evidenceGap(view);
-  if (unlisted !== undefined) return unlisted;
-  const running = new Set([id, ...responses.map((one) => one.id)]).size;
-  if (running < expected) return { type: 'too-few', running, expected };
+  const unsure = evidenceGap(view) ?? shortfall(view);
+  if (unsure !== undefined) return unsure;
   const candidates = responses.filter(({ mayCreate }) => mayCreate !== false);
   const [lowest] = candidates.map((one) => one.address).toSorted();
   if (lowest !== undefined && lowest < address) return { type: 'yields', address: lowest };
@@ -71,6 +69,12 @@ export function evidenceGap(view: BootstrapView): Wait | undefined {
   const own = [address, ...aliases.map((alias) => alias.address)];
   if (!own.some((one) => discovered.includes(one))) return { type: 'unlisted', address };
   return undefined;
+}
+
+/** Returns the wait for the replicas that `expect` demands; undefined if they run. */
+export function shortfall({ id, neighbors, expected = 1 }: BootstrapView): Wait | undefined {
+  const running = new Set([id, ...neighbors.flatMap((one) => responseOf(one)?.id ?? [])]).size;
+  return running < expected ? { type: 'too-few', running, expected } : undefined;
 }
 
 function silence(view: BootstrapView): Wait | undefined {

@@ -11,7 +11,7 @@
 import { replaces } from '../base/index.ts';
 import type { Membership, NodeId } from '../raft/index.ts';
 import type { OfferResponse } from '../transport/index.ts';
-import { evidenceGap, type BootstrapView } from './bootstrap-rule.ts';
+import { evidenceGap, shortfall, type BootstrapView } from './bootstrap-rule.ts';
 import { responseOf } from './neighbors.ts';
 import { chosenAmong, outageOf, survivorsOf } from './outage.ts';
 import type { Outage, Wait } from './readiness.ts';
@@ -62,8 +62,8 @@ export function recoveryBlocker(view: SurvivorView): Outage | undefined {
   const survivors = survivorsOf([own, ...others]);
   const outage = outageOf(survivors, own.clusterId);
   if (outage.type !== 'lost-majority' || !outage.isAutomatic) return outage;
-  const gap = survivorGap(view);
   const chosen = chosenAmong(survivors);
+  const gap = survivorGap(view) ?? (chosen?.stance === 'continues' ? undefined : shortfall(view));
   if (gap !== undefined || chosen === undefined) return { ...outage, gap };
   return chosen === own ? undefined : { type: 'recovers', address: chosen.address };
 }

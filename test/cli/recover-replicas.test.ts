@@ -120,6 +120,7 @@ async function recoversAndAdmitsAll(): Promise<void> {
   await replicas.withRole('voter', 3);
   await replicas.until(/kept/, 'get', 'k', '--endpoints', returning);
   await replicas.until(/needs no recovery/, 'recover', '--abandon', old);
+  await replicas.until(RegExp(`new cluster ${successor} already`), 'recover', '--abandon', old);
   assert.equal(await replicas.clusterId(), successor);
   await replicas.until(/warning: .* was recovered at .* between revision \d+ /, 'status');
   await replicas.until(/"keptRevision": ?\d{16}/, 'status', '-w', 'json');

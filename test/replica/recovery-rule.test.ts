@@ -65,7 +65,12 @@ function survivor(
 }
 
 /** Returns 'acts', or what `own` waits for. Discovery lists all but the addresses in `gone`. */
-function decision(own: OfferResponse, others: readonly OfferResult[], gone = false): string {
+function decision(
+  own: OfferResponse,
+  others: readonly OfferResult[],
+  gone = false,
+  expected = 1,
+): string {
   const neighbors = others.map((result, i): Neighbor => {
     const times = { heardAtMs: NOW_MS, resultAtMs: NOW_MS, askedAtMs: NOW_MS };
     return {
@@ -77,7 +82,13 @@ function decision(own: OfferResponse, others: readonly OfferResult[], gone = fal
   });
   const { id, address } = own;
   const base = { id, address, mayCreate: true, discovered: [address], neighbors, nowMs: NOW_MS };
-  const view: SurvivorView = { ...base, own, isGone: () => gone, listsCluster: () => !gone };
+  const view: SurvivorView = {
+    ...base,
+    expected,
+    own,
+    isGone: () => gone,
+    listsCluster: () => !gone,
+  };
   const outage = recoveryBlocker(view);
   return outage ? waitsFor({ type: 'leaderless', clusterId: 'C', outage }) : 'acts';
 }
@@ -98,6 +109,12 @@ test('[REPLICA-123] a silent address blocks a recovery until discovery has dropp
   assert.match(waits, /waits for b at b:1, c at c:1\. .* by itself\. .*: x0:1 \(timeout\)$/);
   assert.doesNotMatch(waits, /holdfast recover/);
   assert.equal(decision(survivor('a', 7), [SILENT], true), 'acts');
+});
+
+test('[REPLICA-123] a recovery waits for as many replicas as `expect` demands', () => {
+  assert.match(decision(survivor('a', 7), [], false, 2), /but 1 of the 2 expected replicas/);
+  assert.equal(decision(survivor('a', 7), [survivor('p', 0)], false, 2), 'acts');
+  assert.equal(decision(survivor('a', 7, { stance: 'continues' }), [], false, 2), 'acts');
 });
 
 test('[REPLICA-123] nobody recovers while a leader serves, can be elected, or is coming', () => {
