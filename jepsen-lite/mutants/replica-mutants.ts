@@ -145,6 +145,13 @@ const bugs: readonly Mutant[] = [
     replacement: 'wantedVoters',
   },
   {
+    id: 'deploy-leaves-one',
+    breaks: 'a deploy takes the vote from a new replica, and leaves a single voter',
+    file: PLAN,
+    text: 'isEphemeral ? held >= 2',
+    replacement: 'isEphemeral ? false',
+  },
+  {
     id: 'stop-loses-vote',
     breaks: 'a voter on a persistent store loses its vote at a stop, although nobody takes it',
     file: PLAN,

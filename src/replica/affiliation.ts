@@ -143,7 +143,9 @@ export class Affiliation {
       slot.raft?.autopilot?.peerAt(id, address);
       return !this.#leadsBeside(response) && !this.#wouldLeadBeside(response);
     }
-    if (relation === 'other-cluster' || relation === 'possible-successor') {
+    // A cluster that has a leader was not lost: a partition has misled the survivor's discovery.
+    const hasSplit = relation === 'successor' && this.#servesBeside(clusterId);
+    if (relation === 'other-cluster' || relation === 'possible-successor' || hasSplit) {
       notices.foundOtherCluster(own, clusterId, address);
     } else if (relation === 'successor') this.#yieldTo(response);
     else if (relation === 'inferior-copy') {
@@ -176,6 +178,13 @@ export class Affiliation {
       return response.id === own.id ? one === response : one.clusterId === response.clusterId;
     });
     return relationOf(own, response, isListed);
+  }
+
+  /** Whether this replica's cluster serves, and that one may have been recovered by no person. */
+  #servesBeside(clusterId: string): boolean {
+    const { slot, search, settings } = this.#parts;
+    const hasLeader = (slot.status()?.leader ?? search.leader) !== undefined;
+    return hasLeader && settings.isEphemeral === true && isRecovered(clusterId);
   }
 
   /** Whether this replica leads. It reports another leader of the same cluster id that stays. */

@@ -175,12 +175,17 @@ test('[REPLICA-121] new replicas add no vote that their crash would miss', () =>
     assert.equal(votersOf(policy, 'v1', aged('s1', 61)), 's1,v1');
     assert.equal(votersOf(policy, aged('v1', 5), aged('s1', 3)), 'v1');
     assert.equal(votersOf(policy, 'v1', aged('s1', 9), aged('s2', 9)), 'v1');
-    assert.equal(votersOf(policy, 'v1', leaving('v2'), aged('s1', 9)), 'v1');
     assert.equal(votersOf(policy, leaving('v1'), aged('s1', 9)), 's1');
   }
   assert.equal(votersOf(EPHEMERAL, 'v1', 'v2', aged('s1', 9)), 's1,v1,v2');
   assert.equal(votersOf(PERSISTENT, 'v1', 'v2', aged('s1', 9)), 'v1,v2');
-  assert.equal(votersOf(EPHEMERAL, 'v1', leaving('v2'), aged('v3', 9)), 'v1');
+  assert.equal(votersOf(PERSISTENT, 'v1', leaving('v2'), aged('s1', 9)), 'v1');
+});
+
+test('[REPLICA-121] a deploy on ephemeral stores does not leave a single voter', () => {
+  assert.equal(votersOf(EPHEMERAL, 'v1', leaving('v2'), aged('v3', 9)), 'v1,v3');
+  assert.equal(votersOf(EPHEMERAL, 'v1', aged('v3', 19), aged('s1', 3)), 's1,v1,v3');
+  assert.equal(votersOf(EPHEMERAL, aged('v1', 70), aged('v2', 35)), 'v1,v2');
 });
 
 test('[REPLICA-121] replicas that begin together vote at once', () => {

@@ -117,8 +117,10 @@ function votesOf(
   const isBeginning = best.every(({ readyMs }) => readyMs < voteDelayMs);
   const votes = isBeginning ? best.length : Math.min(best.length, limit);
   if (votes !== 2 || seniors(best[1]!) === 0) return votes;
-  // Two voters need each other. On persistent stores, a third one that is away may return.
-  return !isEphemeral && held > 2 && best[1]!.role === 'voter' ? 2 : 1;
+  // Two voters need each other, so a new replica is not added as the second. Two that exist stay
+  // where that pays: the survivor goes on without a loss, or a third one that is away may return.
+  const pays = isEphemeral ? held >= 2 : held > 2 && best[1]!.role === 'voter';
+  return pays ? 2 : 1;
 }
 
 function leaves({ state }: Candidate): boolean {
