@@ -76,7 +76,8 @@ export function voteFault(
     const isProven = world.now - one.readyAtMs > voteDelayMs - MARGIN_MS;
     if (isProven || before.voters.includes(one.id as NodeId)) continue;
     const seniors = staying.filter(({ readyAtMs }) => readyAtMs < one.startedAtMs - MARGIN_MS);
-    if (voters.length === 2 && seniors.some(votes) && !keepsTwo) return `${one.id} is new, and the second voter`;
+    if (voters.length === 2 && seniors.some(votes) && !keepsTwo)
+      return `${one.id} is new, and the second voter`;
     // A stopping voter may not have time to wait for the copy to a spare.
     const passed = seniors.find((senior) => !votes(senior) && scenario.fillMs === 0);
     if (passed !== undefined) return `${one.id} is new, and votes instead of ${passed.id}`;

@@ -90,7 +90,10 @@ function votersNote({ role, replica, members }: StatusReport): string {
   const voters = members.filter((member) => member.role === 'voter').length;
   if (role !== 'leader' || replica === undefined || voters >= replica.wantedVoters) return '';
   const running = replica.replicas.filter(({ state }) => state === 'up' || state === 'filling');
-  const remedy = running.length < replica.wantedVoters ? 'start more replicas' : 'new replicas vote once they are proven';
+  const remedy =
+    running.length < replica.wantedVoters
+      ? 'start more replicas'
+      : 'new replicas vote once they are proven';
   return `only ${voters} of ${replica.wantedVoters} voters exist: ${remedy}`;
 }
 
