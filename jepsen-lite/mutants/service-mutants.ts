@@ -157,8 +157,8 @@ export const serviceMutants: readonly Mutant[] = [
     id: '53',
     breaks: 'a watch that resumes at another node receives nothing more, and no error',
     file: 'src/client/watches/watch-stream.js',
-    text: 'for (const revision of decodeEvents(payload)) {',
-    replacement: 'for (const revision of this.#attachCount > 1 ? [] : decodeEvents(payload)) {',
+    text: 'for (const revision of revisions) {',
+    replacement: 'for (const revision of this.#attachCount > 1 ? [] : revisions) {',
     workload: 'watch',
   },
   {

@@ -217,7 +217,7 @@ export class RegistryClient implements Registry {
 
   election(name: Key): Election {
     encodeKey(name, 'name');
-    return new RegistryElection(this, this.#lockCalls, name);
+    return new RegistryElection(this, this.#calls, this.#lockCalls, name);
   }
 
   async dropMachine(name: string, options?: CallOptions): Promise<void> {

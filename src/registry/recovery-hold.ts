@@ -7,7 +7,7 @@
 import { bytesToByteString, HoldfastError } from '../base/index.ts';
 import { NO_SESSION } from './schema/basics.ts';
 import { JOBS } from './schema/job-types.ts';
-import { HOLD_KEY } from './schema/reserved-keys.ts';
+import { HOLD_KEY, reservedKind, isReserved } from './schema/reserved-keys.ts';
 import type { RegistryCommand } from './schema/types.ts';
 import type { RegistryState } from './state.ts';
 
@@ -45,6 +45,15 @@ export function beginHold(state: RegistryState): HeldState {
   let holdMs = revision === 0 ? MAX_HOLD_MS : Math.max(MIN_HOLD_MS, earlierMs);
   for (const { ttlMs, lease } of store.sessions.values()) {
     if (lease === undefined && ttlMs <= MAX_HOLD_MS) holdMs = Math.max(holdMs, ttlMs);
+  }
+  // The seed would drop ephemeral keys without an event, so they expire in the new cluster.
+  for (const { keys, ttlMs, lease } of store.sessions.values()) {
+    for (const { key, latest } of lease === undefined ? [...keys] : []) {
+      if (isReserved(key) && reservedKind(key) !== 'mapEntry') continue;
+      const expiresAt = Math.min(latest.expiresAt ?? Infinity, time + Math.min(ttlMs, holdMs));
+      const stored = store.values.store(latest.value);
+      store.put({ key, stored, session: NO_SESSION, expiresAt, node: latest.node });
+    }
   }
   store.put({ key: HOLD_KEY, stored: '', session: NO_SESSION, expiresAt: time + holdMs, node: '' });
   state.commit();

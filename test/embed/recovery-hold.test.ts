@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { openOperatorLink } from '../../src/embed/replica/operator-link.ts';
 import { connect, statusOf, type HoldfastNode, type JobRun } from '../../src/index.ts';
+import type { WatchOptions } from '../../src/index.ts';
 import { recoveryNote } from '../../src/system/index.ts';
 import { untilWith } from '../support/until.ts';
 import { Service } from './support/replicas.ts';
@@ -146,8 +147,59 @@ async function waitsForUnknownHolders(): Promise<void> {
   assert.deepEqual(runs, [true]);
 }
 
+/** Notes all that a loop over `items` sees, also its end. */
+function follow<T>(items: AsyncIterable<T>, show: (item: T) => string): string[] {
+  const seen: string[] = [];
+  const loop = async () => {
+    for await (const item of items) seen.push(show(item));
+  };
+  void loop().then(
+    () => seen.push('ended'),
+    (error: { code: string }) => seen.push(error.code),
+  );
+  return seen;
+}
+
+async function watchesGoOn(): Promise<void> {
+  await using service = new Service();
+  const [survivor] = (await service.startMany(3)) as [HoldfastNode];
+  await withRoles(service, 'voter', 3);
+  const { registry } = survivor;
+  const keys = (options: WatchOptions) =>
+    follow(registry.watch(options), ({ type, key }) => `${type} ${key}`);
+  await registry.put('a/old', '');
+  const from = (await registry.revision()) + 1;
+  const [all, deletes] = [keys({ prefix: 'a/', from }), keys({ from, events: 'delete' })];
+  const slow = registry.watch({ prefix: 'big/', from });
+  const map = await registry.map('map', { persist: true, prune: true });
+  const subscription = map.subscribe();
+  await subscription.started;
+  const entries = follow(subscription, ({ type, key }) => `${type} ${key}`);
+  await registry.election('boss').campaign('me');
+  const leaders = follow(registry.election('boss').observe(), ({ type }) => type);
+  await map.put('entry', 1);
+  await registry.put('a/ephemeral', '', { ephemeral: true });
+  for (let i = 0; i < 16; i++) await registry.put(`big/${i}`, 'x'.repeat(200_000));
+  await until('the events', () => all.length + entries.length + leaders.length === 3);
+  await recover(service, survivor);
+
+  await until('a write', () => registry.put('a/new', '').catch(() => undefined));
+  await until('the next event', () => all.length > 2 || all.includes('compacted'));
+  // The second put is the recovery's: it has replaced the key's session by an expiry.
+  assert.deepEqual(all, ['put a/ephemeral', 'put a/ephemeral', 'put a/new']);
+  await until('the observer', () => leaders.length > 1);
+  assert.deepEqual(leaders, ['elected', 'vacant']);
+  const [behind, old] = [follow(slow, () => 'put'), keys({ prefix: 'a/', from })];
+  await until('both end', () => behind.at(-1) === 'compacted' && old.at(-1) === 'compacted');
+  await until('the expiry', () => all.length > 3 && deletes.length > 1 && entries.length > 2);
+  assert.deepEqual(all.slice(3), ['delete a/ephemeral']);
+  assert.deepEqual(deletes.toSorted(), ['delete a/ephemeral', 'delete boss']);
+  assert.deepEqual(entries, ['put entry', 'put entry', 'remove entry']);
+}
+
 void describe('a recovered cluster', { concurrency: true, timeout: 200_000 }, () => {
   void test('[REPLICA-140] [REPLICA-141] it waits for former holders', waitsForFormerHolders);
   void test('[REPLICA-140] a spare waits for holders it never knew', LONG, waitsForUnknownHolders);
   void test('[REPLICA-142] it reports what may be lost, also without the survivor', reportsTheLoss);
+  void test('[REPLICA-143] watches that kept up go on', watchesGoOn);
 });

@@ -97,6 +97,20 @@ for (const level of [4, 5, NEWEST_LEVEL]) {
   });
 }
 
+void test('[REPLICA-143] ephemeral keys expire in the new cluster, within the hold', () => {
+  const old = cluster();
+  old.put('brief', 'a', { ephemeral: true, by: old.open(5_000) });
+  old.put('long', 'b', { ephemeral: true, by: old.open(HOUR_MS) });
+  const rig = recovered(old);
+  const keysAfter = (ms: number) =>
+    after(rig, ms)
+      .list('a')
+      .map(({ record }) => record?.key);
+  assert.deepEqual(keysAfter(4_999), ['brief', 'long']);
+  assert.deepEqual(keysAfter(1), ['long']);
+  assert.deepEqual(keysAfter(10_000), []);
+});
+
 void test('[REPLICA-140] the hold lasts for the longest TTL of up to a minute', () => {
   const old = cluster();
   for (const ttlMs of [5_000, 40_000, HOUR_MS]) old.open(ttlMs);

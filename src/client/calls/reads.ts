@@ -151,11 +151,11 @@ export async function* recordPages(
   start: ByteString,
   end: ByteString | undefined,
   options: ReadOptions,
+  revision = 0 as Revision,
 ): AsyncGenerator<RecordPage, void, undefined> {
   const consistency = consistencyOf(options);
   const fixed = { type: 'range', end, limit: 0, keysOnly: false } as const;
   let from = start;
-  let revision = 0 as Revision;
   for (;;) {
     const page = await readPage({ ...fixed, start: from, revision }, (query) =>
       calls.query(query, consistency, calls.deadline(options)),

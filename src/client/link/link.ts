@@ -117,6 +117,8 @@ export interface Link {
   watch(subscriber: WatchSubscriber): WatchAttachment;
   /** The id of the node that the link is connected to; '' when there is none. */
   readonly nodeId: string;
+  /** The id of the cluster that the link is bound to. Absent if it never follows another. */
+  readonly clusterId?: string;
   /** The cluster's level, as far as nodes have reported it. Absent if the link cannot know it. */
   readonly level?: number;
   /** The client's local address on the current connection; undefined for an in-process channel. */

@@ -116,6 +116,10 @@ export class RetryingLink implements Link {
     return this.#connector.current?.nodeId ?? '';
   }
 
+  get clusterId(): string {
+    return this.#options.pin?.clusterId ?? '';
+  }
+
   /** The highest reported level, which also holds between connections and on a node that lags. */
   get level(): number {
     return Math.max(this.#connector.level, this.#connector.current?.level ?? 0);
@@ -287,7 +291,7 @@ export class RetryingLink implements Link {
    * Handles the move to a restored cluster: fails the writes that the former cluster may have
    * applied. The backup may contain them, but the restored cluster has no session with which to
    * deduplicate a retry. Watches need no handling here: their revisions precede the restored
-   * cluster's history, so it ends them with `compacted`.
+   * cluster's history, so it ends them with `compacted`; see `across-recovery.ts`.
    */
   #restored(clusterId: string): void {
     this.#connector.level = 0;

@@ -29,14 +29,18 @@ import type { ReadOptions, RegistryRecord } from '../api/keys.ts';
 import type { Registry } from '../api/registry.ts';
 import type { Comparison } from '../api/transactions.ts';
 import type { WatchEvent } from '../api/watches.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { throwAsUnknown } from '../link/errors.ts';
+import { watchKeys } from '../watches/open-watch.ts';
 
 export class RegistryElection implements Election {
   readonly #registry: Registry;
+  readonly #calls: RegistryCalls;
   readonly #lockCalls: LockCalls;
   readonly #name: Key;
 
-  constructor(registry: Registry, lockCalls: LockCalls, name: Key) {
+  constructor(registry: Registry, calls: RegistryCalls, lockCalls: LockCalls, name: Key) {
+    this.#calls = calls;
     this.#registry = registry;
     this.#lockCalls = lockCalls;
     // Copied, because the caller may modify its buffer.
@@ -75,6 +79,7 @@ export class RegistryElection implements Election {
     knownOptions('observe', options);
     const { signal } = options;
     const until = signal === undefined ? {} : { signal };
+    const key = encodeKey(this.#name, 'name');
     let last: ElectionLeader | undefined;
     for (;;) {
       if (isAborted(signal)) return;
@@ -87,11 +92,8 @@ export class RegistryElection implements Election {
           yield { type: 'vacant', revision: from };
         }
         last = current;
-        for await (const event of this.#registry.watch({
-          key: this.#name,
-          from: from + 1,
-          ...until,
-        })) {
+        // Unlike `Registry.watch`, this one ends at a recovery, so that the leader is read again.
+        for await (const event of watchKeys(this.#calls, key, `${key}\0`, from + 1, signal)) {
           const next = await this.#follow(event, last, until);
           if (next !== undefined) yield next;
           if (next !== undefined) last = next.type === 'vacant' ? undefined : next.leader;

@@ -37,7 +37,8 @@ export function watchMachine(
   }
   const from = wholeNumber(options.from ?? 0, 'from');
   const subject = { ...rangeOf(machine, topic), filter: ONLY_PUTS };
-  return openWatch(calls, subject, from, signal, appendMachineEvents);
+  // The records hold only the last events of each topic, so a recovery replays none.
+  return openWatch(calls, subject, from, signal, appendMachineEvents, () => []);
 }
 
 function rangeOf(machine: ByteString, topic: string | undefined): KeyRange {

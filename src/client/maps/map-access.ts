@@ -16,6 +16,7 @@ import {
 import { consistencyOf } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 import { readResponse } from '../link/errors.ts';
+import type { ReadKept } from '../watches/across-recovery.ts';
 import { watchKeys } from '../watches/open-watch.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions, WriteOptions } from '../api/keys.ts';
@@ -102,10 +103,19 @@ export class MapAccess {
   }
 
   /** Reads all entries in pages, as of one revision. */
-  async *pages(options: ReadOptions = {}): AsyncGenerator<RecordPage, void, undefined> {
+  async *pages(
+    options: ReadOptions = {},
+    at?: Revision,
+  ): AsyncGenerator<RecordPage, void, undefined> {
     const mark = mapMarkKey(this.ref.map);
     let isFirst = true;
-    for await (const page of recordPages(this.calls, mark, mapRangeEnd(this.ref.map), options)) {
+    for await (const page of recordPages(
+      this.calls,
+      mark,
+      mapRangeEnd(this.ref.map),
+      options,
+      at,
+    )) {
       const records = [...page.records];
       if (isFirst) {
         const first = records.shift();
@@ -128,9 +138,9 @@ export class MapAccess {
   }
 
   /** Watches the entries and the map's marker key, which is deleted when the map is dropped. */
-  watch(from: number, signal: AbortSignal): Watch {
+  watch(from: number, signal: AbortSignal, kept?: ReadKept): Watch {
     const { map } = this.ref;
-    return watchKeys(this.calls, mapMarkKey(map), mapRangeEnd(map), from, signal);
+    return watchKeys(this.calls, mapMarkKey(map), mapRangeEnd(map), from, signal, kept);
   }
 
   noSuchMap(): HoldfastError {

@@ -118,7 +118,7 @@ export class MapFeed<T> implements MapSubscription<T> {
   }
 
   #watch(from: number): Watch {
-    return this.#access.watch(from, this.#controller.signal);
+    return this.#access.watch(from, this.#controller.signal, (at) => this.#access.pages({}, at));
   }
 
   async *#run(): AsyncGenerator<MapEvent<T>, void, undefined> {

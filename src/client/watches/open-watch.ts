@@ -1,6 +1,8 @@
 import { UNFILTERED } from '../../protocol/index.ts';
 import type { ByteString } from '../../registry/schema/index.ts';
 import type { StopSignal } from '../time/waiting.ts';
+import { recordPages } from '../calls/reads.ts';
+import type { ReadKept } from './across-recovery.ts';
 import {
   appendEvents,
   appendEventsAndProgress,
@@ -26,9 +28,10 @@ export function watch(
   options: WatchOptions | WatchProgressOptions,
 ): Watch | Watch<WatchEvent | WatchProgress> {
   const { from, ...subject } = watchSubject(options);
+  const kept: ReadKept = (at) => recordPages(calls, subject.start, subject.end, {}, at);
   return options.progress === true
-    ? openWatch(calls, subject, from, options.signal, appendEventsAndProgress)
-    : openWatch(calls, subject, from, options.signal, appendEvents);
+    ? openWatch(calls, subject, from, options.signal, appendEventsAndProgress, kept)
+    : openWatch(calls, subject, from, options.signal, appendEvents, kept);
 }
 
 /** Opens a watch that yields the items that `append` produces for each revision. */
@@ -38,9 +41,10 @@ export function openWatch<Item>(
   from: number,
   signal: StopSignal | undefined,
   append: AppendItems<Item>,
+  kept?: ReadKept,
 ): Watch<Item> {
   const { seenRevision } = calls;
-  return new WatchStream({ calls, subject, append, from, seenRevision, signal });
+  return new WatchStream({ calls, subject, append, from, seenRevision, signal, kept });
 }
 
 /** Watches the keys from `start` (inclusive) to `end` (exclusive), from a revision on. */
@@ -49,15 +53,11 @@ export function watchKeys(
   start: ByteString,
   end: ByteString,
   from: number,
-  signal: StopSignal,
+  signal: StopSignal | undefined,
+  kept?: ReadKept,
 ): Watch {
-  return openWatch<WatchEvent>(
-    calls,
-    { start, end, filter: WITHOUT_PREVIOUS },
-    from,
-    signal,
-    appendEvents,
-  );
+  const subject = { start, end, filter: WITHOUT_PREVIOUS };
+  return openWatch<WatchEvent>(calls, subject, from, signal, appendEvents, kept);
 }
 
 /** Watches a lock queue entry, whose name comes from `queueKey`, from a revision on. */

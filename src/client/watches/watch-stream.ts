@@ -1,8 +1,10 @@
 import { bugError, HoldfastError, unreachable } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
 import { type Request, type Response, WATCH_WINDOW_BYTES } from '../../protocol/index.ts';
-import { decodeEvents } from '../../registry/schema/index.ts';
+import { decodeEvents, type Revision, type RevisionEvents } from '../../registry/schema/index.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import { type StopSignal, WaitEnd } from '../time/waiting.ts';
+import { keptPuts, type ReadKept, revisionToGoOn } from './across-recovery.ts';
 import type { WatchAttachment, WatchResponse, WatchSubscriber } from '../link/link.ts';
 import type { AppendItems, WatchSubject } from './watch-request.ts';
 import type { ReadOptions } from '../api/keys.ts';
@@ -21,6 +23,8 @@ export interface WatchStreamOptions<Item> {
    */
   readonly seenRevision: number;
   readonly signal: StopSignal | undefined;
+  /** Lets the watch go on after a recovery. Without it, the watch ends with `compacted` there. */
+  readonly kept?: ReadKept | undefined;
 }
 
 /** The items of one message that were not consumed yet. */
@@ -80,6 +84,12 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   #resolveStarted: (start: { readonly revision: number }) => void = () => {};
   #rejectStarted: (error: HoldfastError) => void = () => {};
   #next: number;
+  /** The cluster whose revisions `#next` counts. */
+  #clusterId: string;
+  /** Whether the watch has started, and its last message has left space in the buffer. */
+  #keepsUp: boolean | undefined = undefined;
+  /** Set while the watch reads what a recovery has kept. */
+  #reading: AbortController | undefined = undefined;
   #attachCount = 0;
   #cancelStartTimer: (() => void) | undefined = undefined;
   readonly #batches: Batch<Item>[] = [];
@@ -96,6 +106,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   constructor(options: WatchStreamOptions<Item>) {
     this.#options = options;
     this.#next = options.from;
+    this.#clusterId = options.calls.link.clusterId ?? '';
     this.started = new Promise((resolve, reject) => {
       this.#resolveStarted = resolve;
       this.#rejectStarted = reject;
@@ -108,7 +119,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   }
 
   get wanted(): boolean {
-    return this.#end === undefined && this.#bufferedBytes < WATCH_WINDOW_BYTES;
+    return (this.#end ?? this.#reading) === undefined && this.#bufferedBytes < WATCH_WINDOW_BYTES;
   }
 
   request(id: number): Request {
@@ -132,7 +143,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
         this.#started(response.revision);
         return;
       case 'watchEvents':
-        this.#received(response.payload);
+        this.#received(decodeEvents(response.payload), response.payload.length);
         return;
       case 'watchEnded':
         this.#ended(response);
@@ -213,27 +224,29 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   #started(revision: number): void {
     if (this.#next === 0) this.#next = Math.max(revision, this.#options.seenRevision) + 1;
     this.#resolveStarted({ revision: this.#next - 1 });
+    this.#clusterId = this.#options.calls.link.clusterId ?? '';
+    this.#keepsUp ??= true;
     let wanted = -1;
     for (const waiter of this.#progressWaiters) wanted = Math.max(wanted, waiter.revision);
     if (wanted >= this.#next) this.#attachment.progress(wanted);
     this.#resolveProgress();
   }
 
-  #received(payload: Uint8Array): void {
+  #received(revisions: Iterable<RevisionEvents>, bytes: number): void {
     if (this.#end !== undefined) return;
     // The revision just before the message's first event. It counts as consumed while the batch is
     // pending. Progress marks at the start of the message advance it, since they leave nothing to
     // process.
     let after: number | undefined;
     const items: Item[] = [];
-    for (const revision of decodeEvents(payload)) {
+    for (const revision of revisions) {
       if (revision.revision < this.#next) continue;
       if (revision.events.length > 0) after ??= this.#next - 1;
       this.#next = revision.revision + 1;
       this.#options.append(items, revision);
     }
-    const bytes = payload.length;
     this.#bufferedBytes += bytes;
+    this.#keepsUp = this.#bufferedBytes < WATCH_WINDOW_BYTES;
     after ??= this.#next - 1;
     this.#batches.push({ items, at: 0, after, bytes, attachCount: this.#attachCount });
     this.#dropConsumed();
@@ -265,7 +278,24 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       return;
     }
     const message = `${response.message} (a new watch may start at revision ${resumeFrom})`;
-    this.#finish(new HoldfastError(code, message, { resumeFrom }));
+    const error = new HoldfastError(code, message, { resumeFrom });
+    const { calls, kept } = this.#options;
+    const at = { formerId: this.#clusterId, next: this.#next, keepsUp: this.#keepsUp === true };
+    const first = revisionToGoOn(calls.link.clusterId ?? '', at);
+    if (code !== 'compacted' || first === undefined || kept === undefined) this.#finish(error);
+    else this.#goOnAfter(first, kept).catch(() => this.#finish(error));
+  }
+
+  /** Moves to a recovered cluster, whose history begins after the revision `first`. */
+  async #goOnAfter(first: Revision, kept: ReadKept): Promise<void> {
+    const { calls, subject } = this.#options;
+    this.#clusterId = calls.link.clusterId ?? '';
+    this.#reading = new AbortController();
+    const read = () => keptPuts(kept(first), subject.filter, this.#next);
+    const puts = await retryWithBackoff(read, calls.environment, this.#reading.signal);
+    this.#reading = undefined;
+    this.#resolveStarted({ revision: this.#next - 1 });
+    this.#received([...puts, { revision: first, events: [] }], 0);
   }
 
   /**
@@ -285,6 +315,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     if (this.#end !== undefined) return;
     this.#end = { error };
     this.#cancelStartTimer?.();
+    this.#reading?.abort();
     this.#ignoreAbort?.();
     this.#attachment?.close();
     this.#rejectStarted(error ?? closedError());
