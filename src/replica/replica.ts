@@ -250,7 +250,9 @@ export class Replica {
     const nowMs = this.#host.environment.now();
     const { readiness, handOver: leaving } = this.#phase;
     let state: Offer['state'] = 'up';
-    const { ready, role } = this.#slot.status() ?? {};
+    const { ready, role, leader, unhealthy, catchingUp } = this.#slot.status() ?? {};
+    // A machine holds up only the replica's start, and not that of a node which it starts later.
+    const holdsLog = role !== 'joining' && leader !== undefined && !unhealthy && !catchingUp;
     if (leaving)
       state = nowMs - leaving.sinceMs >= handOverLateMs(leaving.forMs) ? 'late' : 'leaving';
     return {
@@ -262,7 +264,7 @@ export class Replica {
       clusterId: this.clusterId,
       uptimeMs: nowMs - this.#startedAtMs,
       readyMs: readiness.type === 'ready' ? nowMs - readiness.atMs : undefined,
-      isFilled: ready === true,
+      isFilled: ready === true || (readiness.type === 'ready' && holdsLog),
       hasStoreFailed: this.#slot.raft?.hasStoreFailed,
       isLeader: role === 'leader',
     };

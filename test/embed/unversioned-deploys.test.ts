@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { handOverLateMs } from '../../src/base/index.ts';
 import { connect, type HoldfastNode } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
 import { until } from '../support/until.ts';
@@ -9,6 +10,7 @@ import { Cluster, edited, emitting, right, type Orders } from './support/orders.
 import { Service } from './support/replicas.ts';
 
 const SLOW = { timeout: '30s' } as const;
+const HAND_OVER_MS = 20_000;
 
 const warnings = (log: readonly string[]): number =>
   log.filter((line) => /orders diverged from the leader/.test(line)).length;
@@ -100,4 +102,37 @@ describe('with replicas', { concurrency: 3 }, () => {
       }
     });
   }
+
+  test('[SM-853] [SM-860] a ready spare takes a vote, although it diverges at once', async () => {
+    await using service = new Service();
+    const old = await service.startMany(3, () => ({ machines: { orders: right } }));
+    const fresh = await service.startMany(3, () => ({ machines: { orders: edited } }));
+    assert.ok(service.withRole('spare').some((node) => fresh.includes(node)));
+    const orders = fresh[0]!.machine(right);
+    const deployed = new AbortController();
+    let acknowledged = 0;
+    const traffic = (async () => {
+      for (; !deployed.signal.aborted; await sleep(50)) {
+        acknowledged += await orders.propose(10, SLOW).then(
+          () => 1,
+          () => 0,
+        );
+      }
+    })();
+    try {
+      await until('a divergence', () => fresh.some(hasDiverged));
+      const lateAt = Date.now() + handOverLateMs(HAND_OVER_MS);
+      await Promise.all(old.map((node) => node.stop({ handOver: HAND_OVER_MS })));
+      assert.ok(Date.now() < lateAt, 'the hand-over has waited in vain for a successor');
+      await service.stop(old);
+    } finally {
+      deployed.abort();
+      await traffic;
+    }
+    await until('three voters', () => service.withRole('voter').length === 3);
+    await until('health', () => fresh.every((node) => !node.status().machineFault));
+    const prices = await orders.query(undefined, SLOW);
+    assert.ok(prices[0] === 11 && prices.length >= acknowledged, prices.join());
+    for (const node of fresh) assert.deepEqual(await node.machine(right).query(), prices);
+  });
 });
