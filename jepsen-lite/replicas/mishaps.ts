@@ -67,7 +67,12 @@ export async function badRelease(stage: Stage, release: BadRelease): Promise<voi
 
 export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<void> {
   const { fleet, orchestrator } = stage;
-  const lost = orchestrator.pods.slice(change.survivors);
+  const voters: readonly string[] = fleet.safety.cluster.membership?.voters ?? [];
+  const voting = orchestrator.pods.filter(({ process }) => voters.includes(process?.id ?? ''));
+  const lost =
+    change.survivors === undefined
+      ? fleet.dice.shuffled(voting).slice(0, Math.floor(voters.length / 2) + 1)
+      : orchestrator.pods.slice(change.survivors);
   stage.excuseLoss();
   if (change.staysListed === true && healsItself(fleet.scenario)) {
     fleet.met('staysListed');
@@ -76,6 +81,9 @@ export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<vo
       process?.kill(false);
       fleet.dark.delete(address);
     }
+    // Without a survivor, a new replica starts beside the closed ports, as in a deploy.
+    const extra = lost.length === orchestrator.pods.length ? orchestrator.create() : undefined;
+    if (extra !== undefined) lost[0]!.isExtra = true;
     await mustServe(stage, 'the survivors wait for closed ports');
     // Stores on disk return to a cluster that was recovered. If no survivor was left to do that,
     // they wait beside an empty one, until they are deleted.
@@ -85,6 +93,7 @@ export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<vo
       fleet.met('outlived');
       orchestrator.destroy(pod, false);
     }
+    if (extra !== undefined) orchestrator.destroy(lost[0]!, false);
     return;
   }
   for (const pod of lost) orchestrator.destroy(pod, fleet.dice.chance(0.5));

@@ -21,10 +21,11 @@ export type Change =
   /** The leader, or either of two, gets SIGKILL, and is replaced by one with an empty store. */
   | { readonly type: 'killLeader' }
   /**
-   * This many replicas survive, and the others are replaced by replicas with empty stores. With
-   * `staysListed`, discovery lists their closed ports for good, as in a crash loop.
+   * This many replicas survive, or else all but a majority of the voters. The others are replaced
+   * by replicas with empty stores. With `staysListed`, their closed ports stay in discovery
+   * instead, as in a crash loop.
    */
-  | { readonly type: 'disaster'; readonly survivors: number; readonly staysListed?: boolean }
+  | { readonly type: 'disaster'; readonly survivors?: number; readonly staysListed?: boolean }
   | Outage
   /** A deploy of replicas that have too little memory for the state. */
   | { readonly type: 'smallDeploy' }
@@ -143,10 +144,8 @@ export function drawScenario(seed: number): Scenario {
 
 function drawMishap(dice: RandomSource, { size, isEphemeral }: Omit<Scenario, Mishaps>): Change {
   if (!isEphemeral && size === 3 && dice.chance(0.5)) return { type: 'reboot' };
-  if (isEphemeral && size > 2 && dice.chance(0.5)) {
-    const survivors = 1 + dice.below(size - 2);
-    return { type: 'disaster', survivors, staysListed: dice.chance(0.3) };
-  }
+  if (isEphemeral && size > 2 && dice.chance(size > 3 ? 0.7 : 0.4))
+    return { type: 'disaster', staysListed: dice.chance(0.3) };
   return {
     type: 'badRelease',
     surge: dice.pick([0.25, 0.25, 1]),

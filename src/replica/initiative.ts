@@ -73,7 +73,7 @@ export class Initiative {
     const isCertain = view.expected !== undefined || isAlone;
     if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS)) {
       this.#parts.slot.start({ type: 'bootstrap' });
-      this.#warnOfClosedPorts(view);
+      this.#warnOfVacancies(view);
     }
     return blocker ?? { type: 'bootstrapping' };
   }
@@ -99,10 +99,7 @@ export class Initiative {
     if (this.#isOvertaken(clusterId)) this.#absence.doubt(view.nowMs);
     const outage = recoveryBlocker(view);
     const blocker = outage ? leaderless(outage) : this.#ownBlocker(isAble);
-    if (this.#isUnblocked(blocker, SETTLE_MS)) {
-      this.#goOnAlone();
-      this.#warnOfClosedPorts(view);
-    }
+    if (this.#isUnblocked(blocker, SETTLE_MS)) this.#goOnAlone();
     return blocker ?? leaderless({ type: 'recovers', address: own.address });
   }
 
@@ -116,14 +113,20 @@ export class Initiative {
     environment.log('warn', text);
   }
 
-  /** A firewall that rejects connections looks like a process without a replica. */
-  #warnOfClosedPorts({ neighbors, expected }: BootstrapView): void {
-    const { environment, search } = this.#parts;
-    const closed = neighbors.filter((one) => isVacant(one) && search.listing.has(one.address));
-    if (closed.length === 0 || expected !== undefined) return;
-    const text = `no replica listens at ${named(closed.map(({ address }) => address))}`;
-    const remedy = 'If one does, open its port in the firewall: there may be two clusters now';
-    environment.log('warn', `${text}, so this one has not waited any longer. ${remedy}`);
+  /** Names the addresses that a bootstrap has taken for vacant, if that may be wrong. */
+  #warnOfVacancies({ neighbors, expected }: BootstrapView): void {
+    const isLocal = expected !== undefined;
+    const doubtful = neighbors.filter(
+      (one) => isVacant(one) && (!isLocal || one.closedSinceMs === undefined),
+    );
+    if (doubtful.length === 0) return;
+    const at = named(doubtful.map(({ address }) => address));
+    const text = isLocal
+      ? `the replica at ${at} has another clusterName, so this one begins without its data. If ` +
+        'the service was renamed, keep that replica running, and save a backup for `restore`'
+      : `no replica listens at ${at}, so this one has not waited any longer. If one does, open ` +
+        'its port in the firewall: there may be two clusters now';
+    this.#parts.environment.log('warn', text);
   }
 
   #stance(): Stance {

@@ -172,7 +172,7 @@ export class Search {
       .toSorted((a, b) => isMember(b) - isMember(a) || waitedMs(b) - waitedMs(a));
     let dials = all.filter((one) => isDialing(one, nowMs)).length;
     for (const neighbor of due) {
-      const isCheap = this.#isLocal || responseOf(neighbor) || neighbor.closedSinceMs;
+      const isCheap = this.#isLocal || responseOf(neighbor) || neighbor.closedSinceMs !== undefined;
       if (isCheap || ++dials <= MAX_DIALS) this.#ask(neighbor);
     }
   }

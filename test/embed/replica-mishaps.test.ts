@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { vacantAfterMs } from '../../src/embed/replica/vacancy.ts';
 import { FileLogStore, saveBackup, type HoldfastNode } from '../../src/index.ts';
+import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
 import { Service } from './support/replicas.ts';
 
@@ -71,6 +72,15 @@ void describe('mishaps', { concurrency: true }, () => {
     await logged(service, RegExp(`^warn calls have failed .*${dies!.id} at .*holdfast recover`));
     await service.start({ ...own(nodes.indexOf(stops)), listen: stops.address });
     await stays!.registry.put('k', 'v', { timeout: '20s' });
+  });
+
+  test('[REPLICA-126] on one machine, a replica with a new name warns of the old one', async () => {
+    const [first, next] = await freePorts(2);
+    await using service = new Service({ discover: `local:${first}-${next}` });
+    await service.start({ listen: `127.0.0.1:${first}` });
+    assert.ok(!service.log.some((line) => /another clusterName/.test(line)));
+    await service.start({ listen: `127.0.0.1:${next}`, clusterName: 'renamed' });
+    await logged(service, RegExp(`^warn the replica at \\S+:${first} has another clusterName`));
   });
 
   const tls = { ca: pem('ca'), cert: pem('a'), key: pem('a') };

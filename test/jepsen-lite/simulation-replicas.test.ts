@@ -152,6 +152,10 @@ test('[REPLICA-124] [REPLICA-125] a first start gets past its obstacles', async 
 });
 
 test('[REPLICA-125] stores that return too late do not serve beside a new cluster', async () => {
-  const { situations } = await passes(168);
+  const scenario = { ...SELF_HEALING, size: 2 };
+  const { situations } = await passes(
+    1,
+    calm([{ type: 'disaster', survivors: 0, staysListed: true }], scenario),
+  );
   assert.equal(situations['outlived'], 2);
 });
