@@ -147,6 +147,45 @@ async function waitsForUnknownHolders(): Promise<void> {
   assert.deepEqual(runs, [true]);
 }
 
+async function releasesKeptLocks(): Promise<void> {
+  await using service = new Service();
+  const [survivor] = (await service.startMany(3)) as [HoldfastNode];
+  await withRoles(service, 'voter', 3);
+  const { registry } = survivor;
+  const ttl = DAY_MS;
+  const queued = async (name: string) => (await registry.lockQueue(name)).length;
+  const [busy, early] = [new AbortController(), new AbortController()];
+  const endsWith = (name: string, end?: AbortSignal, options = {}) =>
+    registry.withLock(name, { ttl, ...options }, ({ signal }) => aborted(end ?? signal));
+  const busyEnded = assert.rejects(endsWith('busy', busy.signal), { code: 'session-expired' });
+  await until('the holder', async () => (await queued('busy')) === 1);
+  const ended = Promise.allSettled([
+    endsWith('busy'),
+    endsWith('prompt'),
+    endsWith('early', early.signal),
+    endsWith('delayed', undefined, { lockDelay: 1_000 }),
+  ]);
+  const handle = await registry.lock('handle', { session: await registry.openSession({ ttl }) });
+  const names = ['busy', 'prompt', 'early', 'delayed', 'handle'];
+  const queuesAre = (counts: string) =>
+    until(counts, async () => (await Promise.all(names.map(queued))).join() === counts);
+  await queuesAre('2,1,1,1,1');
+  const others = [...service.running].filter((one) => one !== survivor);
+  await service.stop(others, { handOver: 0 });
+  early.abort();
+  await recover(service, survivor);
+  await ended;
+
+  await queuesAre('2,0,0,1,1');
+  await assert.rejects(handle.unlock(), { code: 'session-expired' });
+  await queuesAre('2,0,0,1,0');
+  busy.abort();
+  await busyEnded;
+  await queuesAre('0,0,0,1,0');
+  await registry.acquire('busy', { wait: 60_000 });
+  assert.ok(service.log.some((line) => line.includes('wait up to their own TTL')));
+}
+
 /** Notes all that a loop over `items` sees, also its end. */
 function follow<T>(items: AsyncIterable<T>, show: (item: T) => string): string[] {
   const seen: string[] = [];
@@ -202,4 +241,5 @@ void describe('a recovered cluster', { concurrency: true, timeout: 200_000 }, ()
   void test('[REPLICA-140] a spare waits for holders it never knew', LONG, waitsForUnknownHolders);
   void test('[REPLICA-142] it reports what may be lost, also without the survivor', reportsTheLoss);
   void test('[REPLICA-143] watches that kept up go on', watchesGoOn);
+  void test('[REPLICA-141] a holder or waiter gives its kept entry back', releasesKeptLocks);
 });

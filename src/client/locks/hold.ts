@@ -28,6 +28,8 @@ export interface HoldHost {
   persistently(session: number, work: () => Promise<void>): Promise<void>;
   waitOutLoss(entry: HeldEntry, acting: ActingSession, claim: Claim): Promise<void>;
   releaseInBackground(entry: QueueEntry, claim: Claim): void;
+  /** Removes the entry in the background, if a recovery has kept it. */
+  giveBack(entry: QueueEntry): void;
   watchForLoss(
     entry: HeldEntry,
     acting: ActingSession,
@@ -236,8 +238,14 @@ export class Hold implements Lock {
       this.#loss?.watch();
       throw error;
     } finally {
+      this.#giveBack();
       this.#host.work.end();
     }
+  }
+
+  #giveBack(): void {
+    const isLast = this.#fence.functions === 0 && this.#fence.handles.length === 0;
+    if (isLast && !this.#claim.isBorrowed) this.#host.giveBack(this.#entry);
   }
 
   /** Returns the request that removes the queue entry, unless the entry stays for other callers. */
@@ -263,7 +271,7 @@ export class Hold implements Lock {
       await session.close(options);
     } catch (error) {
       if (!session.signal.aborted) throw error;
-      void this.#host.persistently(session.id, () => session.close());
+      void this.#host.persistently(session.id, () => session.close()).then(() => this.#giveBack());
       throwAsUnknown(error);
     }
   }

@@ -6,6 +6,7 @@ import { asUnknown, registryClosed } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { Fences } from './fences.ts';
 import { Hold, type HoldHost, isOver } from './hold.ts';
+import { breakKept, mayBeKept } from './kept-entry.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { queuedToken } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
@@ -257,6 +258,12 @@ export class Locks implements HoldHost {
   /** Like `releaseInBackground`, but does not wait for the entry's other callers. */
   async leaveInBackground(place: QueueEntryRef): Promise<void> {
     if (!this.#closed.signal.aborted) await this.untilRemoved(place, () => this.#leave(place));
+    this.giveBack(place);
+  }
+
+  giveBack(place: QueueEntryRef): void {
+    const remove = (): Promise<void> => breakKept(this.#calls, place, this.#background());
+    if (mayBeKept(this.#calls, place)) void this.persistently(place.session, remove);
   }
 
   /**

@@ -212,6 +212,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   /** Ends the session because the client has moved to a restored cluster, which has no sessions. */
   lostInRestore(): void {
+    if (this.hasLockDelay && !this.#hasEnded) this.#clock.leaveToCluster(this.id);
     const message = `session ${this.id} ended: its cluster was recovered or restored from a backup`;
     this.#lose(new HoldfastError('session-expired', `${message}. ${REOPEN}`));
     this.#clock.endedOnCluster(this.id);

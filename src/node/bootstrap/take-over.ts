@@ -75,7 +75,8 @@ export async function beginSuccessor(
   await store.saveSnapshot({ index, term, time, membership }, pacedChunks(state, environment));
   await store.write({ compactThrough: index });
   const hold = `Locks and jobs wait ${Math.ceil(holdMs / 1_000)} s for their former holders to end`;
-  environment.log('warn', `${recoveryNote(recovery, date)}. ${hold}`);
+  const known = 'those known to be taken wait up to their own TTL';
+  environment.log('warn', `${recoveryNote(recovery, date)}. ${hold}; ${known}`);
 }
 
 /** Keeps the level, the versions and the settings of a membership. */
