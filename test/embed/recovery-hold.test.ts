@@ -6,6 +6,7 @@ import { connect, statusOf, type HoldfastNode, type JobRun } from '../../src/ind
 import type { WatchOptions } from '../../src/index.ts';
 import { recoveryNote } from '../../src/system/index.ts';
 import { untilWith } from '../support/until.ts';
+import { emitting } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
 const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined };
@@ -200,7 +201,7 @@ function follow<T>(items: AsyncIterable<T>, show: (item: T) => string): string[]
 }
 
 async function watchesGoOn(): Promise<void> {
-  await using service = new Service();
+  await using service = new Service({ machines: { orders: emitting } });
   const [survivor] = (await service.startMany(3)) as [HoldfastNode];
   await withRoles(service, 'voter', 3);
   const { registry } = survivor;
@@ -216,6 +217,9 @@ async function watchesGoOn(): Promise<void> {
   const entries = follow(subscription, ({ type, key }) => `${type} ${key}`);
   await registry.election('boss').campaign('me');
   const leaders = follow(registry.election('boss').observe(), ({ type }) => type);
+  const orders = survivor.machine(emitting);
+  const events = follow(orders.watch({ from }), ({ event }) => JSON.stringify(event));
+  await orders.propose(1);
   await map.put('entry', 1);
   await registry.put('a/ephemeral', '', { ephemeral: true });
   for (let i = 0; i < 16; i++) await registry.put(`big/${i}`, 'x'.repeat(200_000));
@@ -226,6 +230,9 @@ async function watchesGoOn(): Promise<void> {
   await until('the next event', () => all.length > 2 || all.includes('compacted'));
   // The second put is the recovery's: it has replaced the key's session by an expiry.
   assert.deepEqual(all, ['put a/ephemeral', 'put a/ephemeral', 'put a/new']);
+  await orders.propose(2);
+  await until('the event of the machine', () => events.length > 1);
+  assert.deepEqual(events, ['1', '2']);
   await until('the observer', () => leaders.length > 1);
   assert.deepEqual(leaders, ['elected', 'vacant']);
   const [behind, old] = [follow(slow, () => 'put'), keys({ prefix: 'a/', from })];
