@@ -68,7 +68,7 @@ export function voteFault(
   const { voteDelayMs = 0 } = scenario.settings;
   const votes = ({ id }: SimulatedReplica): boolean => voters.includes(id as NodeId);
   const staying = fleet.all().filter(({ isLeaving }) => !isLeaving);
-  const sitting = staying.filter(({ id }) => before.voters.includes(id as NodeId));
+  const sitting = before.voters.filter((voter) => staying.some(({ id }) => id === voter));
   if (scenario.isEphemeral && voters.length === 1 && sitting.length > 1)
     return `${voters[0]} is left as the only voter, although another one stays`;
   const keepsTwo = scenario.isEphemeral && before.voters.length > 1;

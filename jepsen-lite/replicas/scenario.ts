@@ -133,6 +133,13 @@ export function drawScenario(seed: number): Scenario {
     obstacle && isPossible ? { ...create, change: { type: 'create', obstacle } as const } : create;
   const mishap = dice.chance(0.5) && drawMishap(dice, base);
   const faultsMs = dice.chance(0.3) ? Math.round(dice.between(4_000, 16_000)) : 0;
+  if (mishap !== false && mishap.type === 'disaster') {
+    // With standby and spares, several survivors have to choose one of them.
+    const size = base.size + dice.pick([0, 1, 2, 2]);
+    const steps = [first, { change: mishap, faultsMs }];
+    const settings = { ...base.settings, voteDelayMs: 15_000 };
+    return { ...base, size, isInMemory: dice.chance(0.4), manualRecovery: false, settings, steps };
+  }
   return {
     ...base,
     isInMemory: base.isEphemeral && !hasOutage && dice.chance(0.4),
@@ -144,7 +151,7 @@ export function drawScenario(seed: number): Scenario {
 
 function drawMishap(dice: RandomSource, { size, isEphemeral }: Omit<Scenario, Mishaps>): Change {
   if (!isEphemeral && size === 3 && dice.chance(0.5)) return { type: 'reboot' };
-  if (isEphemeral && size > 2 && dice.chance(size > 3 ? 0.7 : 0.4))
+  if (isEphemeral && size > 2 && dice.chance(0.6))
     return { type: 'disaster', staysListed: dice.chance(0.3) };
   return {
     type: 'badRelease',

@@ -70,7 +70,7 @@ cases.set('[REPLICA-76] local rejects a bad range, and a disk without a count', 
 
 cases.set('[REPLICA-77] the survivor of two keeps keys and locks', async () => {
   const discover = await freeRange();
-  const lost = await start(discover);
+  const lost = await start(discover, { settings: { voteDelayMs: 1 } });
   await using survivor = await start(discover);
   await until('two voters', () => survivor.status().membership?.voters.length === 2);
   const lock = await survivor.registry.acquire('job', { ttl: '1h' });
@@ -156,7 +156,9 @@ cases.set('[REPLICA-75] a replica with too little memory fails, and writes go on
 
 cases.set('[REPLICA-75] the smallest member stays when the state exceeds its limit', async () => {
   const discover = await freeRange();
-  await using leader = await start(discover, { settings: { maxStateBytes: 3_000_000 } });
+  await using leader = await start(discover, {
+    settings: { maxStateBytes: 3_000_000, voteDelayMs: 1 },
+  });
   await using small = await start(discover, { settings: { maxStateBytes: 2_000_000 } });
   const { registry } = leader;
   let key = 0;

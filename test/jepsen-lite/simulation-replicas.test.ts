@@ -135,10 +135,10 @@ test('[REPLICA-122] two of three persistent stores serve after a stop and a cras
   assert.deepEqual([situations['voteKept'], situations['majorityLost']], [1, undefined]);
 });
 
-test('[REPLICA-123] a survivor recovers by itself, and the lost stores join it', async () => {
+test('[REPLICA-123] one survivor recovers by itself, and all others join it', async () => {
   for (const staysListed of [false, true]) {
-    const lost = { type: 'disaster', survivors: 1, staysListed } as const;
-    const { situations } = await passes(1, calm([lost], SELF_HEALING));
+    const lost = { type: 'disaster', staysListed } as const;
+    const { situations } = await passes(1, calm([lost], { ...SELF_HEALING, size: 5 }));
     const { recover, majorityLost, bootstrappedAgain } = situations;
     assert.deepEqual([recover, majorityLost, bootstrappedAgain], [1, undefined, undefined]);
   }
