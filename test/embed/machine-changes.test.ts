@@ -178,7 +178,7 @@ const isMarked = (node: HoldfastNode): boolean =>
 
 test('[SM-210] followers notice randomness in apply, but not that of the context', async () => {
   const [wrong, right] = [idsBy('wrong', () => randomUUID()), idsBy('right', (uuid) => uuid())];
-  const settings = { ...SETTINGS, electionTimeoutMs: 1000 };
+  const settings = { ...SETTINGS, electionTimeoutMs: 2000 };
   await using cluster = await startCluster(() => ({ machines: { wrong, right }, settings }));
   const leader = await cluster.leader();
   await Promise.all([right, right, wrong].map((one) => leader.machine(one).propose(null)));
@@ -190,10 +190,10 @@ test('[SM-210] followers notice randomness in apply, but not that of the context
   }
   const followers = cluster.nodes.filter((node) => node !== leader);
   // The first divergence is repaired at once, and the second only after a pause.
-  for (let inARow = 0; inARow < 5; await sleep(100)) {
-    await leader.machine(wrong).propose(null);
-    inARow = followers.every(isMarked) ? inARow + 1 : 0;
-  }
+  const isRepaired = (node: (typeof followers)[number]) => node.status().snapshotIndex > 0;
+  await until('the first repair', () => followers.every(isRepaired));
+  await leader.machine(wrong).propose(null);
+  await until('the second divergence', () => followers.every(isMarked));
   for (const follower of followers) {
     await assert.rejects(follower.machine(wrong).propose(null), DIVERGED);
     assert.deepEqual(await follower.machine(right).query(), ids);

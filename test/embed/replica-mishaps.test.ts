@@ -73,7 +73,9 @@ void describe('mishaps', { concurrency: true }, () => {
     await service.start({ ...own(nodes.indexOf(stops)), listen: stops.address });
     await stays!.registry.put('k', 'v', { timeout: '20s' });
   });
+});
 
+void describe('deploys that cannot succeed', { concurrency: true }, () => {
   test('[REPLICA-126] on one machine, a replica with a new name warns of the old one', async () => {
     const [first, next] = await freePorts(2);
     await using service = new Service({ discover: `local:${first}-${next}` });

@@ -143,7 +143,7 @@ test('[ETCD-100] a node that restarts without a majority greets its clients at l
 });
 
 test('[ETCD-100] a replica that was a spare for a while serves its clients again', async (t) => {
-  await using service = new Service({ etcd: true });
+  await using service = new Service({ etcd: true, settings: { voteDelayMs: 1 } });
   const agent = new Agent({ keepAlive: true });
   t.after(() => agent.destroy());
   const first = await service.startMany(4, () => ({ zone: 'x' }));

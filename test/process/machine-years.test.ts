@@ -160,7 +160,7 @@ class Deployment implements AsyncDisposable {
     const free = [0, 1, 2, 3].find((one) => [...this.running].every(({ place }) => place !== one));
     const wrong = this.#spawn(free!, 'wrong');
     await this.until('the wrong edit is noticed', () => {
-      return wrong.lines.some((line) => /^error state machine ledger .*log index/.test(line));
+      return wrong.lines.some((line) => /^warn state machine ledger .*log index/.test(line));
     });
     await this.#end(wrong, 'SIGTERM');
     if (!this.#hasReplicas) await this.#ready(this.#spawn(wrong.place, 'refactored'));
@@ -197,7 +197,7 @@ async function changeNode(cluster: Deployment, client: HoldfastClient): Promise<
   cluster.execPath = process.execPath;
   await cluster.deploy('refactored');
   for (const { lines } of cluster.running) assert.ok(lines.includes(process.version));
-  assert.doesNotMatch(cluster.lines.join('\n'), /^\d error /m);
+  assert.doesNotMatch(cluster.lines.join('\n'), /^\d error | diverged /m);
   const { debts } = await client.machine(ledger).query(undefined, PATIENT);
   assert.deepEqual(debts, debtsOn(EARLIER_NODE!));
   assert.equal((await client.verify(PATIENT)).diverged, false);
@@ -249,7 +249,7 @@ async function liveThroughYears(hasReplicas: boolean): Promise<void> {
   }
   const paid = await payingDuring(client, async () => {
     await cluster.deploy('refactored');
-    assert.doesNotMatch(cluster.lines.join('\n'), /^\d error /m);
+    assert.doesNotMatch(cluster.lines.join('\n'), /^\d error | diverged /m);
     await cluster.tryWrongEdit();
     if (EARLIER_NODE !== undefined) await changeNode(cluster, client);
     await cluster.deploy('migrating');

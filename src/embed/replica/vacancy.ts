@@ -18,7 +18,7 @@ export function vacantAfterMs(
   // Replicas that listen on loopback by mistake all find each other's ports closed.
   if (isOnLoopback(own.listen) && !isOnLoopback(parseAddress(own.address))) return undefined;
   if (storeKind === 'memory') return VACANT_AFTER_MS.memory;
-  return VACANT_AFTER_MS['KUBERNETES_SERVICE_HOST' in process.env ? 'pod' : 'disk'];
+  return VACANT_AFTER_MS[process.env['KUBERNETES_SERVICE_HOST'] ? 'pod' : 'disk'];
 }
 
 function isOnLoopback({ host }: HostAndPort): boolean {

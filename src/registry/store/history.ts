@@ -125,7 +125,7 @@ export class History {
    */
   slice(from: number): RevisionEvents[] {
     const events: RevisionEvents[] = [];
-    if (from <= (this.#gaps.at(-1)?.last ?? 0)) return events;
+    if (from <= (this.#gaps.at(-1)?.last ?? -1)) return events;
     const begin = this.#items.length - 1 - (this.#last - from);
     for (let position = Math.max(begin, this.#head); position < this.#items.length; position++) {
       const changes = this.#items[position]!;
