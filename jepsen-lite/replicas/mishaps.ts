@@ -5,7 +5,7 @@ import { healsItself, type BadRelease, type Change } from './scenario.ts';
 
 type Of<T extends Change['type']> = Extract<Change, { type: T }>;
 
-/** The time that a service has to get over an obstacle. */
+/** A service that needs no operator serves again within this time after the last fault. */
 const HEAL_MS = 120_000;
 /** An election takes less than this. */
 const ELECTION_MS = 10_000;
@@ -23,7 +23,7 @@ export async function firstStart(stage: Stage, obstacle: Of<'create'>['obstacle'
   Object.assign(orchestrator, { template, surge: 0.25 });
   if (obstacle === 'oldProcesses') return;
   fleet.discovery.blind = orchestrator.pods.map(({ address }) => address).toSorted()[0];
-  await mustServe(stage, 'the replicas wait for one whose discovery fails');
+  await mustServe(stage, () => 'the replicas wait for one whose discovery fails');
   fleet.discovery.blind = undefined;
 }
 
@@ -43,11 +43,14 @@ export async function badRelease(stage: Stage, release: BadRelease): Promise<voi
   if (crashMs >= voteDelayMs || (isBeginning && surge * size >= size && size > 1))
     stage.excuseLoss();
   Object.assign(orchestrator, { surge, minReadyMs, template: { ...good, crashMs } });
-  const isWithoutLeader = (): boolean => {
+  const excuseIfFewAreOld = (): void => {
     const left = old.filter(isAvailable).length;
     if (2 * left <= Math.min(size, scenario.voters) + Number(left < size && size % 2 === 0)) {
       stage.excuseLoss();
     }
+  };
+  const isWithoutLeader = (): boolean => {
+    excuseIfFewAreOld();
     return !stage.isLossExcused() && world.now - safety.cluster.ledAtMs > ELECTION_MS;
   };
   const hasCrashed = (pod: Pod): boolean => pod.template !== good && pod.exits > 0;
@@ -61,8 +64,11 @@ export async function badRelease(stage: Stage, release: BadRelease): Promise<voi
   fleet.note('the release is rolled back');
   Object.assign(orchestrator, { template: good, minReadyMs: 0 });
   // The last fault is over when the last process of the release has ended.
-  const isOver = (): boolean => orchestrator.pods.every((pod) => pod.template === good);
-  await stage.until(() => (isWithoutLeader(), isOver()), crashMs + ELECTION_MS);
+  const isOver = (): boolean => {
+    excuseIfFewAreOld();
+    return orchestrator.pods.every((pod) => pod.template === good);
+  };
+  await stage.until(isOver, crashMs + ELECTION_MS);
 }
 
 export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<void> {
@@ -84,7 +90,7 @@ export async function disaster(stage: Stage, change: Of<'disaster'>): Promise<vo
     // Without a survivor, a new replica starts beside the closed ports, as in a deploy.
     const extra = lost.length === orchestrator.pods.length ? orchestrator.create() : undefined;
     if (extra !== undefined) lost[0]!.isExtra = true;
-    await mustServe(stage, 'the survivors wait for closed ports');
+    await mustServe(stage, () => 'the survivors wait for closed ports');
     // Stores on disk return to a cluster that was recovered. If no survivor was left to do that,
     // they wait beside an empty one, until they are deleted.
     orchestrator.hold(lost, undefined);
@@ -112,15 +118,23 @@ export async function reboot(stage: Stage): Promise<void> {
   await stage.until(() => stops.process === undefined, HEAL_MS);
   dies.process?.kill(true);
   orchestrator.hold([stops], undefined);
-  await mustServe(stage, 'two of three replicas run on their stores');
+  await mustServe(stage, () => 'two of three replicas run on their stores');
   orchestrator.hold([dies], undefined);
 }
 
-async function mustServe(stage: Stage, situation: string): Promise<void> {
+/**
+ * Demands a leader, later than `afterMs` from now: one that has just lost its majority still leads
+ * for a moment.
+ */
+export async function mustServe(
+  stage: Stage,
+  situation: () => string,
+  afterMs: number = ELECTION_MS,
+): Promise<void> {
   const { world, safety, violations } = stage.fleet;
-  const fromMs = world.now + ELECTION_MS;
+  const fromMs = world.now + afterMs;
   const withinMs = HEAL_MS + stage.faultsEndInMs();
   const serves = await stage.until(() => safety.cluster.ledAtMs > fromMs, withinMs);
   if (!serves && !stage.isOver())
-    violations.report('serves-again', `no replica leads: ${situation}`);
+    violations.report('serves-again', `no replica leads: ${situation()}`);
 }

@@ -8,7 +8,7 @@ import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault, recoveryFault, voteFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
 import { HOLDER_TTL_MS, Holders } from './holders.ts';
-import { badRelease, disaster, firstStart, reboot } from './mishaps.ts';
+import { badRelease, disaster, firstStart, mustServe, reboot } from './mishaps.ts';
 import { OUTAGES, recover, type Stage } from './outages.ts';
 import { HAND_OVER_MS } from './process.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
@@ -25,8 +25,6 @@ const REST_MS = 2_000;
 const IDLE_MS = 65_000;
 /** The survivor of two serves again within this time. */
 const HEAL_MS = 60_000;
-/** A service that needs no operator serves again within this time after the last fault. */
-const SERVES_AGAIN_MS = 120_000;
 /** The longest copy that fits the time of a hand-over, which settles for one copy after 75%. */
 const FITTING_FILL_MS = handOverLateMs(HAND_OVER_MS);
 
@@ -187,7 +185,7 @@ class ReplicaRun {
     const before = this.#clients?.history().length;
     await this.#change(change);
     await this.#pass(this.#faultsEndAtMs - fleet.world.now);
-    if (healsItself(fleet.scenario)) await this.#servesAgain();
+    if (healsItself(fleet.scenario)) await mustServe(this.#stage(), () => this.#waits(), REST_MS);
     await this.#settle();
     this.#copiedIndex = undefined;
     const isSmooth = !this.#mayLose && ['deploy', 'smallDeploy', 'scale'].includes(change.type);
@@ -197,14 +195,6 @@ class ReplicaRun {
       fleet.violations.report('calls-succeed', `a call fails with ${failed.error} without a fault`);
     }
     if (!this.#isOver) await this.#probe();
-  }
-
-  async #servesAgain(): Promise<void> {
-    const { world, safety, violations } = this.#fleet;
-    // A leader that has just lost its majority still leads for a moment.
-    const fromMs = world.now + REST_MS;
-    if (await this.#until(() => safety.cluster.ledAtMs > fromMs, SERVES_AGAIN_MS)) return;
-    if (!this.#isOver) violations.report('serves-again', `no replica leads. ${this.#waits()}`);
   }
 
   #waits(): string {

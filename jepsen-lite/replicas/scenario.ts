@@ -13,7 +13,7 @@ export type Change =
   | { readonly type: 'create'; readonly obstacle?: 'oldProcesses' | 'blindReplica' }
   | Deploy
   | BadRelease
-  /** Of three replicas on persistent stores one stops, a second dies, and the first returns. */
+  /** A replica on a persistent store stops, and returns after a second of three has died. */
   | { readonly type: 'reboot' }
   | { readonly type: 'scale'; readonly size: number }
   /** Each replica is stopped, and started on its store: one after another, or all at once. */

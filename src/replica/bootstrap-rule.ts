@@ -9,7 +9,7 @@
 import type { OfferResponse } from '../transport/index.ts';
 import type { Discovered } from './listing.ts';
 import { isClosedFor, isVacant, responseOf, type Neighbor } from './neighbors.ts';
-import { outageOf } from './outage.ts';
+import { outageOf, survivorsOf } from './outage.ts';
 import type { ClusterProblem, Silent, Wait } from './readiness.ts';
 
 /**
@@ -42,7 +42,7 @@ export interface BootstrapView {
 export function bootstrapBlocker(view: BootstrapView): Wait | undefined {
   const { id, address } = view;
   const responses = view.neighbors.flatMap((one) => responseOf(one) ?? []);
-  const members = responses.filter(({ hasCluster }) => hasCluster);
+  const members = survivorsOf(responses);
   if (members.length > 0) {
     const problem = problemOf(view, members) ?? outageOf(members);
     return { type: 'cluster-exists', problem, members: members.map((one) => one.address), address };

@@ -45,9 +45,11 @@ export function isOpeningStore({ node }: OfferResponse): boolean {
   return node?.voters === 0;
 }
 
-/** Returns why the cluster of these replicas, of which there is one at least, does not serve. */
-export function outageOf(responses: readonly OfferResponse[], clusterId?: string): Outage {
-  const survivors = survivorsOf(responses);
+/**
+ * Returns why the cluster of these replicas does not serve.
+ * @param survivors one at least, as `survivorsOf` returns them
+ */
+export function outageOf(survivors: readonly OfferResponse[], clusterId?: string): Outage {
   const obstacle = obstacleAmong(survivors, clusterId ?? survivors[0]!.clusterId);
   if (obstacle !== undefined && obstacle.type !== 'stopping') {
     const { type, replica } = obstacle;

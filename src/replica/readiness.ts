@@ -24,8 +24,10 @@ export type Wait =
 
 /** Why a replica has no leader, although its cluster exists. */
 export type Outage =
-  | { readonly type: 'led' | 'starting' | 'other-cluster'; readonly address: string }
-  | { readonly type: 'electing' | 'recovers'; readonly address: string }
+  | {
+      readonly type: 'led' | 'starting' | 'other-cluster' | 'electing' | 'recovers';
+      readonly address: string;
+    }
   | LostMajority;
 
 export interface Silent extends Partial<OfferFailure> {
