@@ -150,8 +150,8 @@ function consequences({ survivors, silent }: Findings): string[] {
     ...logs,
     ...silent.map((one) => `no response from ${one}: keep it stopped until the recovery ends`),
     node === undefined
-      ? 'a recovery loses all data and disables authentication: no survivor holds the data. ' +
-        `To restore a backup instead, ${BY_BACKUP}`
+      ? 'a recovery loses all data and disables authentication, unless that replica has ' +
+        `\`restore\`: no survivor holds the data. To restore a backup instead, ${BY_BACKUP}`
       : `a recovery begins with the data of ${id}, and loses acknowledged writes that it lacks`,
     'all sessions and locks end. A holder that is cut off may not notice that until its TTL ends',
   ];

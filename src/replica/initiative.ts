@@ -78,10 +78,12 @@ export class Initiative {
     return blocker ?? { type: 'bootstrapping' };
   }
 
-  /** Returns what the replica waits for. `own` is what it responds to the others. */
-  recoverIfDue(own: OfferResponse, isStaying: boolean): Wait {
+  /** Returns what the replica waits for. `response` is what it responds to the others. */
+  recoverIfDue(response: OfferResponse, isStaying: boolean): Wait {
     const { slot, search, cluster } = this.#parts;
-    const { clusterId } = own;
+    const { clusterId } = response;
+    if (this.#isOvertaken(clusterId)) this.#absence.doubt(this.#nowMs);
+    const own = { ...response, ...this.intent() };
     const leaderless = (outage: Outage): Wait => ({ type: 'leaderless', clusterId, outage });
     const base = this.#view();
     const view = {
@@ -96,16 +98,16 @@ export class Initiative {
     const isAble = isStaying && isInvolved && slot.raft?.hasStoreFailed !== true;
     if (isAble) this.#noteGap(survivorGap(view));
     else this.#abstention.hindered(view.nowMs, OWN_FAULT_MS);
-    if (this.#isOvertaken(clusterId)) this.#absence.doubt(view.nowMs);
     const outage = recoveryBlocker(view);
     const blocker = outage ? leaderless(outage) : this.#ownBlocker(isAble);
-    if (this.#isUnblocked(blocker, SETTLE_MS)) this.#goOnAlone();
+    if (this.#isUnblocked(blocker, SETTLE_MS)) this.#goOnAlone(own.stance);
     return blocker ?? leaderless({ type: 'recovers', address: own.address });
   }
 
-  #goOnAlone(): void {
+  /** @param stance that for which the survivors have chosen this replica */
+  #goOnAlone(stance: Stance | undefined): void {
     const { slot, cluster, environment } = this.#parts;
-    if (this.#stance() === 'recovers') return cluster.recover('a majority of the voters is gone');
+    if (stance === 'recovers') return cluster.recover('a majority of the voters is gone');
     if (!slot.rewrite({ type: 'soleVoter' })) return;
     const text =
       'the other voter is gone for good. This replica has all its writes, and continues as the ' +
