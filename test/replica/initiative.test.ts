@@ -54,7 +54,7 @@ function actions(overtakenAtMs: number): string[] {
   return done;
 }
 
-test('[REPLICA-77] a survivor that learns at the last moment that it lacks writes does not go on', () => {
+test('[REPLICA-77] a survivor that learns late that it lacks writes does not go on', () => {
   assert.deepEqual(actions(Infinity), ['soleVoter']);
   assert.deepEqual(actions(3_000), []);
 });
