@@ -45,19 +45,19 @@ export class WorkedQueue {
   };
 
   /** Returns the request for the next command, if there is a reason to ask. */
-  takeRequest(session: WorkerSession, mayClaim: boolean): WantedJobs | undefined {
+  request(session: WorkerSession): WantedJobs | undefined {
     const { name: queue, concurrency, policy } = this.settings;
     const count = concurrency - this.running;
     // A schedule also asks while it is busy, because its dates fire then.
     if (!this.#isDue || (count === 0 && policy.rule === undefined)) return undefined;
+    const declared = this.#session === session ? undefined : policy;
+    return { queue, count, policy: declared, plan: this.#plan };
+  }
+
+  /** Call it when the request is sent. */
+  asked(): void {
     this.#isDue = false;
     this.cancelTimers();
-    return {
-      queue,
-      count: mayClaim ? count : 0,
-      policy: this.#session === session ? undefined : policy,
-      plan: this.#plan,
-    };
   }
 
   /** Prepares the next request. Throws if the queue was denied, or its rule has no date here. */

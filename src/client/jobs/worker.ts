@@ -5,19 +5,17 @@
 import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
-import { isHeldBack } from '../link/errors.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
 import { decodeResult, explainLevel, sendAtLevel } from './host.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
 import { invalid, type WorkSettings } from './options.ts';
 import { Run } from './run.ts';
 import { WorkedQueue } from './worked-queue.ts';
+import { FIRST_STATE, nextCommand, nextState, type WorkerEvent } from './worker-phase.ts';
 
 const RETRY = { firstMs: 50, maxMs: 2_000 };
 /** The pause between two claims during the hold after a recovery. */
 const HOLD_POLL_MS = 1_000;
-/** The most results in one command, so that their errors fit into it. */
-const MAX_ENDED = 250;
 /** How long a stopping worker without results waits for the cluster, twice. */
 const CLOSE_MS = STOP_STEP_MS.closeSession;
 /** The least time between two warnings of one kind about one queue. */
@@ -42,16 +40,10 @@ export class JobWorker {
   readonly #closed = sharedController();
   #session: WorkerSession | undefined;
   #since = Infinity;
-  /** Whether a failed command may have claimed jobs. */
-  #isInDoubt = false;
-  /** Whether the node rejects claims. One that has diverged still takes results without them. */
-  #isRejected = false;
-  /** Whether a recovered cluster has held claims back. The next command does all but claim. */
-  #isHeldBack = false;
+  #state = FIRST_STATE;
   #pumping: Promise<void> | undefined;
   #cancelPump: (() => void) | undefined;
-  #stopping: Promise<void> | undefined;
-  #hasLeft = false;
+  #drained: Promise<void> | undefined;
   #onNoRuns: (() => void) | undefined;
 
   constructor(host: JobsHost) {
@@ -73,9 +65,17 @@ export class JobWorker {
     return this.#pumping !== undefined;
   }
 
+  get #isStopping(): boolean {
+    return this.#state.phase !== 'running';
+  }
+
+  #on(event: WorkerEvent): void {
+    this.#state = nextState(this.#state, event);
+  }
+
   add(settings: WorkSettings): void {
     const { name } = settings;
-    if (this.#stopping)
+    if (this.#isStopping)
       throw new HoldfastError(
         'stopped',
         `${name}: this process has stopped running jobs: register handlers before the stop`,
@@ -95,11 +95,11 @@ export class JobWorker {
 
   /** A later call can shorten the drain. */
   stop(drainMs: number | undefined): Promise<void> {
-    if (this.#stopping === undefined || drainMs !== undefined) this.abortIn(drainMs);
-    this.#stopping ??= this.#drain();
-    this.#settle(this.#stopping);
+    if (!this.#isStopping || drainMs !== undefined) this.abortIn(drainMs);
+    this.#on({ type: 'stop' });
+    this.#settle((this.#drained ??= this.#drain()));
     if (this.#session !== undefined) this.#pump();
-    return this.#stopping;
+    return this.#drained;
   }
 
   /** Aborts the present runs for a stop, by default each after the `drain` of its queue. */
@@ -119,6 +119,7 @@ export class JobWorker {
     if (this.#session !== undefined) {
       await settledWithin(this.#pumping ?? Promise.resolve(), waitMs, environment);
     }
+    this.#on({ type: 'close' });
     this.#closed.abort();
     for (const cancel of this.#cancelAborts) cancel();
     this.#cancelPump?.();
@@ -143,6 +144,7 @@ export class JobWorker {
     const { environment } = this.#host;
     let rejectedAtMs = Infinity;
     for (let failures = 0; !signal.aborted;) {
+      const wasHeldBack = this.#state.isHeldBack;
       try {
         const sending = this.#sendNext();
         if (sending === undefined) break;
@@ -150,18 +152,15 @@ export class JobWorker {
         [failures, rejectedAtMs] = [0, Infinity];
       } catch (error) {
         for (const queue of this.#queues.values()) queue.markDue();
-        if (isHeldBack(error) && !this.#isHeldBack) {
-          this.#isHeldBack = true;
-          continue;
-        }
+        if (this.#state.isHeldBack && !wasHeldBack) continue;
         const isFinal = this.node === '' && FINAL.has((error as HoldfastError).code);
         rejectedAtMs = isFinal ? Math.min(rejectedAtMs, environment.now()) : Infinity;
-        if (this.#stopping === undefined && environment.now() - rejectedAtMs >= GIVE_UP_MS) {
+        if (!this.#isStopping && environment.now() - rejectedAtMs >= GIVE_UP_MS) {
           this.#settle(Promise.reject(error));
           void this.stop(0);
           break;
         }
-        const isUseless = this.#stopping !== undefined && !this.#isInDoubt && !this.#ended.length;
+        const isUseless = this.#isStopping && !this.#state.isInDoubt && !this.#ended.length;
         if (isUseless || signal.aborted) break;
         if (failures > 0)
           this.#warn('wait', `jobs are paused in this process, which retries: ${messageOf(error)}`);
@@ -175,9 +174,15 @@ export class JobWorker {
   #sendNext(): Promise<void> | undefined {
     const session = this.#session;
     if (session === undefined || session.signal.aborted) {
-      return this.#stopping && this.#ended.length === 0 ? undefined : this.#openSession();
+      return this.#isStopping && this.#ended.length === 0 ? undefined : this.#openSession();
     }
-    const command = this.#nextCommand(session);
+    const label = (this.node || this.#host.label).slice(0, JOB_LIMITS.textChars);
+    const command = nextCommand(this.#state, {
+      worker: { label, node: this.node, since: this.#since },
+      ended: this.#ended,
+      wants: Array.from(this.#queues.values()).flatMap((queue) => queue.request(session) ?? []),
+      tokens: () => Array.from(this.#runs, ({ call }) => call.token),
+    });
     return command && this.#sync(session, command);
   }
 
@@ -186,7 +191,7 @@ export class JobWorker {
     if (this.#closed.signal.aborted) return await session.close({ timeout: CLOSE_MS });
     this.#session = session;
     this.#since = Math.min(this.#since, session.id);
-    this.#hasLeft = false;
+    this.#on({ type: 'session' });
     for (const queue of this.#queues.values()) queue.markDue();
     session.signal.addEventListener('abort', () => {
       for (const run of this.#runs) run.abort(session.signal.reason);
@@ -194,42 +199,23 @@ export class JobWorker {
     });
   }
 
-  #nextCommand(session: WorkerSession): SyncJobsCommand | undefined {
-    const isLeaving = this.#stopping !== undefined && !this.#hasLeft;
-    const onlyReports = this.#stopping || (this.#isRejected && this.#ended.length > 0);
-    const queues = onlyReports ? [] : Array.from(this.#queues.values());
-    const wants = queues.flatMap((queue) => queue.takeRequest(session, !this.#isHeldBack) ?? []);
-    const ended = this.#ended.slice(0, MAX_ENDED);
-    if (wants.length + ended.length === 0 && !isLeaving && !this.#isInDoubt) return undefined;
-    const holds = this.#isInDoubt
-      ? [...Array.from(this.#runs, ({ call }) => call.token), ...this.#ended.map((end) => end[1])]
-      : undefined;
-    const label = (this.node || this.#host.label).slice(0, JOB_LIMITS.textChars);
-    const isKnown = wants.length > 0 && wants.every(({ policy }) => policy === undefined);
-    const worker = isKnown ? undefined : { label, node: this.node, since: this.#since };
-    return { type: 'sync', worker, ended, wants, holds, isLeaving: isLeaving || undefined };
-  }
-
   async #sync(session: WorkerSession, command: SyncJobsCommand): Promise<void> {
+    for (const { queue } of command.wants) this.#queues.get(queue)!.asked();
     const options = { session: session.id, signal: session.signal };
     const { payload, revision } = await sendAtLevel(this.#host, command, (one) =>
       this.#host.machine.propose(one, options),
     ).catch((error: unknown) => {
-      this.#isInDoubt ||= (error as HoldfastError).outcome !== 'not-applied';
-      this.#isRejected ||= (error as HoldfastError).code === 'quarantined';
+      this.#on({ type: 'failed', error: error as HoldfastError });
       return explainLevel(this.#host, error);
     });
     this.#ended.splice(0, command.ended.length);
-    this.#isInDoubt = false;
-    this.#isRejected &&= command.wants.length === 0;
-    const retry = this.#isHeldBack && { nextInMs: HOLD_POLL_MS };
-    this.#isHeldBack = false;
-    this.#hasLeft ||= command.isLeaving === true;
+    const retry = this.#state.isHeldBack && { nextInMs: HOLD_POLL_MS };
+    this.#on({ type: 'applied', command });
     for (const [i, claims] of (decodeResult(payload) as JobClaims[]).entries()) {
       const queue = this.#queues.get(command.wants[i]!.queue)!;
       const { name } = queue.settings;
       try {
-        if (!this.#stopping) queue.received({ ...claims, ...retry }, session, revision);
+        if (!this.#isStopping) queue.received({ ...claims, ...retry }, session, revision);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
         this.#warn(`wait ${name}`, `${text}. The worker retries automatically`);
@@ -239,7 +225,7 @@ export class JobWorker {
   }
 
   #start(queue: WorkedQueue, { signal }: WorkerSession, claim: ClaimedJob): void {
-    if (this.#stopping !== undefined || signal.aborted) {
+    if (this.#isStopping || signal.aborted) {
       this.#ended.push([claim[0], claim[1], 'returned']);
       return;
     }

@@ -1,0 +1,90 @@
+/**
+ * The phases of a worker, and the command that each calls for.
+ *
+ *     running ──stop──> draining ──left──> left ──close──> closed
+ *                           └<──session────┘
+ *
+ * In `left` the cluster knows that the worker claims no more. A new session must say so again.
+ */
+import { unreachable, type HoldfastError } from '../../base/index.ts';
+import type { EndedRun, SyncJobsCommand } from '../../registry/schema/index.ts';
+import type { WantedJobs, WorkerIdentity } from '../../registry/schema/index.ts';
+import { isHeldBack } from '../link/errors.ts';
+
+/** The most results in one command, so that their errors fit into it. */
+const MAX_ENDED = 250;
+
+export interface WorkerState {
+  readonly phase: 'running' | 'draining' | 'left' | 'closed';
+  /** Whether a failed command may have claimed jobs. */
+  readonly isInDoubt: boolean;
+  /** Whether the node rejects claims. One that has diverged still takes results without them. */
+  readonly isRejected: boolean;
+  /** Whether a recovered cluster has held claims back. The next command does all but claim. */
+  readonly isHeldBack: boolean;
+}
+
+export type WorkerEvent =
+  | { readonly type: 'stop' | 'session' | 'close' }
+  | { readonly type: 'applied'; readonly command: SyncJobsCommand }
+  | { readonly type: 'failed'; readonly error: HoldfastError };
+
+export const FIRST_STATE: WorkerState = {
+  phase: 'running',
+  isInDoubt: false,
+  isRejected: false,
+  isHeldBack: false,
+};
+
+export function nextState(state: WorkerState, event: WorkerEvent): WorkerState {
+  const { phase, isInDoubt, isRejected } = state;
+  switch (event.type) {
+    case 'stop':
+      return phase === 'running' ? { ...state, phase: 'draining' } : state;
+    case 'session':
+      return phase === 'left' ? { ...state, phase: 'draining' } : state;
+    case 'close':
+      return { ...state, phase: 'closed' };
+    case 'applied':
+      return {
+        phase: phase === 'draining' && event.command.isLeaving ? 'left' : phase,
+        isInDoubt: false,
+        isRejected: isRejected && event.command.wants.length === 0,
+        isHeldBack: false,
+      };
+    case 'failed':
+      return {
+        phase,
+        isInDoubt: isInDoubt || event.error.outcome !== 'not-applied',
+        isRejected: isRejected || event.error.code === 'quarantined',
+        isHeldBack: state.isHeldBack || isHeldBack(event.error),
+      };
+    default:
+      return unreachable(event);
+  }
+}
+
+/** What a worker has to say. */
+export interface Agenda {
+  readonly worker: WorkerIdentity;
+  /** The results that the cluster has not recorded yet. */
+  readonly ended: readonly EndedRun[];
+  /** The requests of the queues that have a reason to ask. */
+  readonly wants: readonly WantedJobs[];
+  /** Returns the tokens of the runs that have not ended. */
+  readonly tokens: () => readonly number[];
+}
+
+/** Returns undefined if there is nothing to send. */
+export function nextCommand(state: WorkerState, agenda: Agenda): SyncJobsCommand | undefined {
+  const { phase, isInDoubt, isRejected } = state;
+  const ended = agenda.ended.slice(0, MAX_ENDED);
+  const asked = phase !== 'running' || (isRejected && ended.length > 0) ? [] : agenda.wants;
+  const wants = state.isHeldBack ? asked.map((want) => ({ ...want, count: 0 })) : asked;
+  const isLeaving = phase === 'draining' || undefined;
+  if (wants.length + ended.length === 0 && !isLeaving && !isInDoubt) return undefined;
+  const holds = isInDoubt ? [...agenda.tokens(), ...agenda.ended.map((end) => end[1])] : undefined;
+  const isKnown = wants.length > 0 && wants.every(({ policy }) => policy === undefined);
+  const worker = isKnown ? undefined : agenda.worker;
+  return { type: 'sync', worker, ended, wants, holds, isLeaving };
+}
