@@ -124,6 +124,12 @@ const FEATURES = {
   strictJobRequests: 6,
   /** `acceptMachine` can skip to a revision that follows from the date. */
   datedAccept: 6,
+  /** A process runs one job at a time that has lost a process, and no queue is suspect. */
+  isolatedRepeats: 6,
+  /** Jobs can be read, replaced and repeated by their keys, and a worker can leave one queue. */
+  jobHandles: 6,
+  /** Queues keep finished jobs and the stacks of dead letters, and both expire. */
+  jobRetention: 6,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

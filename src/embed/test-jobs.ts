@@ -77,12 +77,12 @@ class FakeJobs extends ClientJobs implements TestJobs {
   }
 
   /** Moves the clock until the runs have ended or were aborted. */
-  override async stop(options?: Parameters<Jobs['stop']>[0]): Promise<void> {
-    const stopping = super.stop(options);
+  protected override async awaitStop(stopping: Promise<void>): Promise<void> {
     this.#host.resume();
     const isOver = (): Promise<boolean> =>
       Promise.race([stopping.then(() => true), this.#settle().then(() => false)]);
     while (!(await isOver())) this.#host.nextTimer(Infinity)?.callback();
+    this.#host.hold();
   }
 
   /** Waits until the worker has nothing to do at this date. A stuck run gets its patience once. */
@@ -173,7 +173,8 @@ class FakeHost implements JobsHost {
     // A declaration takes effect at once, without claims.
     const command = decodeResult(body) as SyncJobsCommand;
     const wants = command.wants.map((want) => ({ ...want, count: 0 }));
-    if (command.worker) this.#apply(encodeRequest({ ...command, ended: [], wants }).body);
+    if (command.worker)
+      this.#apply(encodeRequest({ ...command, ended: [], wants, leaves: [] }).body);
     await this.#resumed;
     const result = this.#apply(body);
     const claims = decodeResult(result) as JobClaims[];
@@ -190,6 +191,7 @@ class FakeHost implements JobsHost {
         session: SESSION,
         isTrusted: true,
         maxBytes: Infinity,
+        limit: 'maxStateBytes',
         fits: () => true,
         maxResultBytes: () => Infinity,
         denial: () => undefined,

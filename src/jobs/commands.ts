@@ -1,10 +1,11 @@
-/** The commands of producers and operators, and the dispatch of all commands. */
-import { JOB_LIMITS, LAST_DATE, type JobQuery, type JobRequest } from '../registry/index.ts';
-import { oneOf, optionalText, queueName, rejected, text, whole } from './input.ts';
-import type { Fields } from './input.ts';
-import { Queues } from './queues.ts';
+/** The commands that change a single job or schedule, and the dispatch of all commands. */
+import type { JobQuery, JobRequest } from '../registry/index.ts';
+import { add } from './add.ts';
+import { oneOf, queueName, text, type Fields } from './input.ts';
+import type { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
-import { declarers, idOf, jobsIn, Lane, type Job } from './state.ts';
+import { declarers, jobsIn, Lane, withKey, type Job } from './state.ts';
+import { clearSuspicion } from './suspicion.ts';
 import { sync } from './sync.ts';
 import { sweep } from './workers.ts';
 
@@ -12,10 +13,13 @@ type CommandType = Exclude<JobRequest, JobQuery>['type'];
 
 const COMMANDS: Record<CommandType, (queues: Queues, command: Fields) => unknown> = {
   add,
+  addKeyed: add,
   sync,
   sweep,
   retry: (queues, { id }) => retry(queues, idleJob(queues, text(id, 'id'))),
   discard: (queues, { id }) => discard(queues, text(id, 'id')),
+  discardKeyed: (queues, { queue, key }) =>
+    discardKeyed(queues, queueName(queue), text(key, 'key')),
   runNow: (queues, { queue }) => runNow(queues, queueName(queue)),
 };
 const TYPES = Object.keys(COMMANDS) as CommandType[];
@@ -24,30 +28,7 @@ export function execute(queues: Queues, command: Fields): unknown {
   return COMMANDS[oneOf(command['type'], 'type', TYPES)](queues, command);
 }
 
-function add(queues: Queues, command: Fields): { id: string; added: boolean } {
-  const queue = queueName(command['queue']);
-  queues.authorize('write', queue);
-  const data = text(command['data'], 'data', JOB_LIMITS.dataChars);
-  const key = optionalText(command['key'], 'key');
-  const traceparent = optionalText(command['traceparent'], 'traceparent');
-  const delayMs = whole(command['delayMs'] ?? 0, 'delay', 0, LAST_DATE);
-  // A date that has passed means now, so that it does not overtake the jobs that wait.
-  const at = whole(command['at'] ?? 0, 'date', 0, LAST_DATE);
-  const due = Math.max(at, queues.date + delayMs);
-  const holder = queues.holderOf(queue, key);
-  if (holder !== undefined) return { id: holder, added: false };
-  if (!queues.hasRoom(queue, Queues.bytesOf(data, queue, key, traceparent))) {
-    const { waiting = 0, dead = 0 } = queues.get(queue) ?? {};
-    const why = `the memory for jobs is used up, with ${waiting} waiting and ${dead} dead here`;
-    const remedy = 'Run more workers, discard jobs, or give the nodes more memory';
-    throw rejected('state-full', `queue ${queue} is full: ${why}. ${remedy}`);
-  }
-  queues.open(queue);
-  const job = queues.insert({ queue, number: queues.nextNumber(), due, key, traceparent }, data);
-  return { id: idOf(job), added: true };
-}
-
-/** Returns a job that an operator may change: one that waits or is dead. */
+/** Returns a job that an operator may change: one that does not run. */
 function idleJob(queues: Queues, id: string): Job | undefined {
   queues.authorize('write', queueName(id.split(':', 1)[0]));
   const job = queues.state.jobs.get(id);
@@ -55,11 +36,12 @@ function idleJob(queues: Queues, id: string): Job | undefined {
 }
 
 function retry(queues: Queues, job: Job | undefined): boolean {
-  if (job === undefined) return false;
-  if ((queues.holderOf(job.queue, job.key) ?? idOf(job)) !== idOf(job)) return false;
+  if (job === undefined || job.lane === Lane.done) return false;
+  if ((withKey(queues.state, 'keys', job) ?? job).number !== job.number) return false;
   // An operator who asks for a run takes the risk that it ends a process.
-  queues.clearSuspicion(job.queue);
-  queues.enqueue(job, queues.date, { attempt: 0, lost: 0, token: 0 });
+  clearSuspicion(queues, job.queue);
+  const past = { detail: undefined, failingSince: undefined, isSuspect: undefined };
+  queues.enqueue(job, queues.date, { attempt: 0, lost: 0, token: 0, ...past });
   return true;
 }
 
@@ -71,7 +53,7 @@ function discard(queues: Queues, id: string): boolean {
   else if (!state.schedules.has(id) || declarers(state, id).length > 0) return false;
   else {
     state.schedules.delete(id);
-    const lanes = [Lane.lost, Lane.waiting, Lane.dead];
+    const lanes = [Lane.lost, Lane.waiting, Lane.dead, Lane.done];
     const left = lanes.flatMap((lane) => [...jobsIn(state, id, lane)]);
     for (const run of left) if (run.isScheduled) queues.remove(run);
   }
@@ -79,9 +61,23 @@ function discard(queues: Queues, id: string): boolean {
   return true;
 }
 
+/** Discards the waiting jobs with a key. A running one goes on, but its repetition ends. */
+function discardKeyed(queues: Queues, queue: string, key: string): boolean {
+  queues.authorize('write', queue);
+  const blocked = withKey(queues.state, 'blockedKeys', { queue, key });
+  if (blocked !== undefined) queues.remove(blocked);
+  const holder = withKey(queues.state, 'keys', { queue, key });
+  if (holder === undefined) return false;
+  if (holder.lane !== Lane.running) queues.remove(holder);
+  else if (holder.rule) queues.change(holder, { rule: undefined, isDiscarded: true });
+  else return blocked !== undefined;
+  queues.closeIfUnused(queue);
+  return true;
+}
+
 function runNow(queues: Queues, name: string): { id: string; added: boolean } | null {
   queues.authorize('write', name);
   if (!queues.state.schedules.has(name)) return null;
-  queues.clearSuspicion(name);
+  clearSuspicion(queues, name);
   return addRun(queues, name, queues.nextNumber(), queues.date);
 }

@@ -6,14 +6,18 @@ import { supports } from '../base/index.ts';
 import { checkJsonLimits } from '../machine-state/json-limits.ts';
 import { jobRequestFields, visitJobFields } from '../registry/index.ts';
 import { JOB_LIMITS, LAST_DATE, QUEUE_NAME, RejectedCall } from '../registry/index.ts';
-import type { JobPolicy, JobRule, RegistryError } from '../registry/index.ts';
+import type { JobPolicy, JobRule, RegistryError, RepeatRule } from '../registry/index.ts';
 
 const MAX_DEPTH = 8;
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export function rejected(code: RegistryError['code'], message: string): RejectedCall {
-  return new RejectedCall({ type: 'error', code, message, fields: {} });
+export function rejected(
+  code: RegistryError['code'],
+  message: string,
+  details: RegistryError['fields'] = {},
+): RejectedCall {
+  return new RejectedCall({ type: 'error', code, message, fields: details });
 }
 
 export function malformed(what: string): RejectedCall {
@@ -84,20 +88,25 @@ export function queueName(value: unknown): string {
 }
 
 export function policyOf(value: unknown): JobPolicy {
-  const { limit, attempts, lostRuns, lostDelayMs, rule } = fields(value);
+  const { limit, attempts, lostRuns, lostDelayMs, rule, keepDoneMs, keepDeadMs } = fields(value);
   return {
     limit: limit === undefined ? undefined : whole(limit, 'limit', 1),
     attempts: whole(attempts, 'attempts', 1),
     lostRuns: whole(lostRuns, 'lostRuns', 1),
     lostDelayMs: whole(lostDelayMs, 'lostDelay', 0, LAST_DATE),
     rule: rule === undefined ? undefined : ruleOf(fields(rule)),
+    keepDoneMs: keepDoneMs === undefined ? undefined : whole(keepDoneMs, 'keep', 0, LAST_DATE),
+    keepDeadMs: keepDeadMs === undefined ? undefined : whole(keepDeadMs, 'keep', 0, LAST_DATE),
   };
 }
 
-function ruleOf({ cron, timeZone, missed, overlap }: Fields): JobRule {
+export function repeatRuleOf({ cron, timeZone }: Fields): RepeatRule {
+  return { cron: text(cron, 'cron'), timeZone: text(timeZone, 'timeZone') };
+}
+
+function ruleOf({ missed, overlap, ...dates }: Fields): JobRule {
   return {
-    cron: text(cron, 'cron'),
-    timeZone: text(timeZone, 'timeZone'),
+    ...repeatRuleOf(dates),
     missed: oneOf(missed, 'missed', ['once', 'all', 'skip']),
     overlap: oneOf(overlap, 'overlap', ['skip', 'wait', 'allow']),
   };

@@ -3,11 +3,12 @@ import type { StateEntry } from '../base/index.ts';
 import { State, type StateReader } from '../machine-state/state.ts';
 import { resetSources } from '../machine-state/strings.ts';
 import type { HostedJobs, JobsCall, MachineReader, QueueDetails } from '../registry/index.ts';
-import type { QueuePermission, VoterView } from '../registry/index.ts';
+import type { QueuePermission, QueueUse, VoterView } from '../registry/index.ts';
 import { execute } from './commands.ts';
 import { requestAt } from './input.ts';
 import { query, queueDetails } from './queries.ts';
 import { Queues } from './queues.ts';
+import { queueUse } from './retention.ts';
 import { initialState, type JobsState } from './state.ts';
 
 /** It has no digests: its rules change only with the cluster's level, like the registry's. */
@@ -49,11 +50,16 @@ export class JobsMachine implements HostedJobs {
   }
 
   query(body: Uint8Array, level: number, denial: QueuePermission): Uint8Array {
-    return encode(query(this.#created?.fields ?? initialState(), requestAt(level, body), denial));
+    const state = this.#created?.fields ?? initialState();
+    return encode(query(state, requestAt(level, body), denial, level));
   }
 
-  queues(): readonly QueueDetails[] {
-    return queueDetails(this.#state.fields);
+  queues(level: number): readonly QueueDetails[] {
+    return queueDetails(this.#state.fields, level);
+  }
+
+  use(maxBytes: number, freeBytes: number): readonly QueueUse[] {
+    return queueUse(this.#state.fields, maxBytes - this.heapBytes, freeBytes);
   }
 
   due(isOpen: (session: number) => boolean, voters: () => VoterView): Uint8Array | undefined {

@@ -1,46 +1,78 @@
-/** Lists queues, schedules and jobs. */
-import { MIB } from '../base/index.ts';
+/** Reads queues, schedules and jobs. */
+import { MIB, supports } from '../base/index.ts';
 import { JOB_LIMITS, RejectedCall } from '../registry/index.ts';
-import type { JobDetails, QueueDetails, QueuePermission } from '../registry/index.ts';
+import type { QueueDetails, QueuePermission, StoredJob } from '../registry/index.ts';
 import { malformed, oneOf, queueName, text, whole, type Fields } from './input.ts';
-import { declarers, firstIn, idOf, Lane, sparesVoters, STATE_OF_LANE } from './state.ts';
-import type { JobsState, Queue } from './state.ts';
+import { declarers, firstIn, idOf, isOverdue, Lane, STATE_OF_LANE, withKey } from './state.ts';
+import type { Job, JobsState, Queue } from './state.ts';
+import { isQueueSuspect } from './suspicion.ts';
+import { hasWithheldJob } from './turns.ts';
 
 /** A page of jobs ends once it has this much data. */
 const PAGE_CHARS = MIB;
+const NEWEST_FIRST = ['blockedKeys', 'keys', 'endedKeys'] as const;
 
 type Position = [queue: string, lane: Lane, at: number, number: number];
 
-/** The results leave out the queues that the caller may not read. */
-export function query(state: JobsState, request: Fields, denial: QueuePermission): unknown {
+/** Lists leave out the queues that the caller may not read. */
+export function query(
+  state: JobsState,
+  request: Fields,
+  denial: QueuePermission,
+  level: number,
+): unknown {
   const mayRead = (name: string): boolean => denial('read', name) === undefined;
-  if (request['type'] === 'queues') return queueDetails(state).filter(({ name }) => mayRead(name));
-  if (request['type'] !== 'list') throw malformed('type');
-  if (request['queue'] === undefined) {
-    const names = Array.from(state.queues, ([name]) => name);
-    return listJobs(state, names.filter(mayRead), request);
+  const authorize = (name?: string): void => {
+    const error = denial('read', name);
+    if (error !== undefined) throw new RejectedCall(error);
+  };
+  const readable = (name: unknown): string => (authorize(queueName(name)), name as string);
+  switch (request['type']) {
+    case 'queues':
+      // Released producers may ask without the permission to read.
+      if (denial('write') !== undefined) authorize();
+      return queueDetails(state, level).filter(({ name }) => mayRead(name));
+    case 'list': {
+      if (request['queue'] !== undefined)
+        return listJobs(state, [readable(request['queue'])], request);
+      // Producers ask for no job to learn the cluster's level.
+      if (request['limit'] !== 0) authorize();
+      return listJobs(state, Array.from(state.queues, ([name]) => name).filter(mayRead), request);
+    }
+    case 'get': {
+      const id = text(request['id'], 'id');
+      readable(id.split(':', 1)[0]);
+      const job = state.jobs.get(id);
+      return job === undefined ? null : jobDetails(state, job);
+    }
+    case 'getKeyed': {
+      const name = { queue: readable(request['queue']), key: text(request['key'], 'key') };
+      const job = NEWEST_FIRST.map((index) => withKey(state, index, name)).find(Boolean);
+      return job === undefined ? null : jobDetails(state, job);
+    }
+    default:
+      throw malformed('type');
   }
-  const name = queueName(request['queue']);
-  if (!mayRead(name)) throw new RejectedCall(denial('read', name)!);
-  return listJobs(state, [name], request);
 }
 
 function listJobs(
   state: JobsState,
   names: readonly string[],
   request: Fields,
-): { jobs: JobDetails<string>[]; hasMore: boolean } {
+): { jobs: StoredJob[]; hasMore: boolean } {
   const limit = whole(request['limit'], 'limit', 0, JOB_LIMITS.batch);
   const wanted = oneOf(request['state'], 'state', [...STATE_OF_LANE, undefined]);
-  const lanes = Object.values(Lane).filter((lane) => !wanted || STATE_OF_LANE[lane] === wanted);
+  const lanes = Object.values(Lane).filter((lane) =>
+    wanted ? STATE_OF_LANE[lane] === wanted : lane !== Lane.done,
+  );
   const from = request['after'] === undefined ? undefined : positionAfter(request['after']);
-  const jobs: JobDetails<string>[] = [];
+  const jobs: StoredJob[] = [];
   let chars = 0;
   for (const prefix of names.flatMap((name) => lanes.map((lane) => [name, lane] as const))) {
-    for (const [position] of state.index.range({ prefix, from })) {
+    for (const [[queue, , , number]] of state.index.range({ prefix, from })) {
       if (jobs.length === limit || chars >= PAGE_CHARS) return { jobs, hasMore: true };
-      const job = jobDetails(state, position);
-      chars += job.data.length;
+      const job = jobDetails(state, state.jobs.get(idOf({ queue, number }))!);
+      chars += job.data.length + ((job.result ?? job.stack)?.length ?? 0);
       jobs.push(job);
     }
   }
@@ -53,32 +85,39 @@ function positionAfter(cursor: unknown): Position {
   return [queueName(name), lane as Lane, at!, number! + 1];
 }
 
-function jobDetails(state: JobsState, position: Position): JobDetails<string> {
-  const [queue, lane, at, number] = position;
-  const id = idOf({ queue, number });
-  const { key, attempt, due, error } = state.jobs.get(id)!;
+function jobDetails(state: JobsState, job: Job): StoredJob {
+  const { queue, lane, at, number, key, attempt, due, error, detail, rule } = job;
+  const id = idOf(job);
   const worker = lane === Lane.running ? state.workers.get(at)!.label : undefined;
-  const [data, cursor] = [state.data.get(id)!, position.join(':')];
-  return { id, queue, state: STATE_OF_LANE[lane], data, key, attempt, due, worker, error, cursor };
+  const [data, cursor] = [state.data.get(id)!, [queue, lane, at, number].join(':')];
+  // oxfmt-ignore
+  return {
+    id, queue, state: STATE_OF_LANE[lane], data, key, attempt, due, worker, error, cursor, rule,
+    [lane === Lane.done ? 'result' : 'stack']: detail,
+    isOverdue: isOverdue(job) || undefined,
+    isUnplanned: (rule && (lane === Lane.unplanned || lane === Lane.blocked)) || undefined,
+  };
 }
 
-export function queueDetails(state: JobsState): QueueDetails[] {
+export function queueDetails(state: JobsState, level: number): QueueDetails[] {
   // A queue whose last worker has just left exists until the next sweep.
-  return Array.from(state.queues, ([name, queue]) => detailsOf(state, name, queue)).filter(
-    ({ waiting, running, dead, workers, schedule }) =>
-      waiting + running + dead + workers > 0 || schedule,
+  return Array.from(state.queues, ([name, queue]) => detailsOf(state, name, queue, level)).filter(
+    ({ waiting, running, dead, done, workers, schedule }) =>
+      waiting + running + dead + done + workers > 0 || schedule,
   );
 }
 
-function detailsOf(state: JobsState, name: string, queue: Queue): QueueDetails {
-  const { bytes: _bytes, suspectAt, ...counts } = queue;
+function detailsOf(state: JobsState, name: string, queue: Queue, level: number): QueueDetails {
+  const { waiting, running, dead, succeeded, failed, lastSuccess } = queue;
+  const { done = 0, overdue = 0, expired = 0 } = queue;
+  const counts = { waiting, running, dead, done, overdue, expired, succeeded, failed, lastSuccess };
   const workers = declarers(state, name).map(([worker]) => worker);
-  const [lost, fresh] = [firstIn(state, name, Lane.lost), firstIn(state, name, Lane.waiting)];
-  const firstDue = (lost ?? fresh) && Math.min(lost?.due ?? Infinity, fresh?.due ?? Infinity);
+  const lanes = [Lane.lost, Lane.waiting, Lane.unplanned];
+  const dates = lanes.flatMap((lane) => firstIn(state, name, lane)?.due ?? []);
+  const firstDue = dates.length === 0 ? undefined : Math.min(...dates);
   const { needed, missing } = state.voters;
   const isWithheld =
-    ((suspectAt !== undefined && counts.waiting + counts.running > 0) ||
-      (lost !== undefined && sparesVoters(state, name))) &&
+    (supports(level, 'isolatedRepeats') ? hasWithheldJob : isQueueSuspect)(state, name) &&
     workers.some(({ node }) => needed.includes(node)) &&
     workers.every(({ node }) => [...needed, ...missing].includes(node));
   const details = { name, ...counts, firstDue, workers: workers.length, isWithheld };

@@ -1,28 +1,27 @@
 /** The changes of jobs that all commands share. They keep indexes, keys and counts in step. */
+import { supports, type Feature } from '../base/index.ts';
 import { JOB_LIMITS, RejectedCall, type JobsCall } from '../registry/index.ts';
 import { rejected } from './input.ts';
-import { firstIn, idOf, Lane, STATE_OF_LANE } from './state.ts';
-import type { Job, JobsState, Queue } from './state.ts';
+import { firstIn, idOf, isOverdue, Lane, STATE_OF_LANE, withKey } from './state.ts';
+import type { Job, JobsState, KeyIndex, Queue } from './state.ts';
 
 /** The heap that a job takes besides its texts, as `HostedState.heapBytes` counts it. */
 const JOB_BYTES = 1_200;
 /** Numbers follow the date up to here, the year 2112, so that they stay safe integers. */
 const MAX_DATED_NUMBER = 2 ** 52;
-/** The most dead letters that a schedule keeps. They have no data, and it may fail for ever. */
-const SCHEDULE_DEAD_LETTERS = 100;
-/** What is kept of an error while memory is short. */
-const SHORT_ERROR_CHARS = 40;
 const EMPTY: Queue = { waiting: 0, running: 0, dead: 0, bytes: 0, succeeded: 0, failed: 0 };
 
 type Edited = { -readonly [Name in keyof Queue]: Queue[Name] };
-type NewJob = Pick<Job, 'queue' | 'number' | 'due' | 'key' | 'traceparent' | 'isScheduled'>;
+type Origin = 'key' | 'traceparent' | 'isScheduled' | 'rule' | 'isSuspect';
+type NewJob = Pick<Job, 'queue' | 'number' | 'due' | Origin>;
 
 /** The state of jobs during one command. */
 export class Queues {
   readonly state: JobsState;
   readonly call: JobsCall;
   readonly date: number;
-  readonly #heapBytes: () => number;
+  /** The heap that all jobs take now. */
+  readonly heapBytes: () => number;
   /** Every job changes its queue, which `save` stores once for all jobs of the command. */
   readonly #edited = new Map<string, Edited>();
 
@@ -30,7 +29,11 @@ export class Queues {
     this.state = state;
     this.call = call;
     this.date = call.date;
-    this.#heapBytes = heapBytes;
+    this.heapBytes = heapBytes;
+  }
+
+  has(feature: Feature): boolean {
+    return supports(this.call.level, feature);
   }
 
   /** Begins at the microseconds since 1970, so that it exceeds the numbers of a lost cluster. */
@@ -77,43 +80,48 @@ export class Queues {
     for (const [name, queue] of this.#edited) this.state.queues.set(name, queue);
   }
 
-  clearSuspicion(name: string): void {
-    if (this.get(name)!.suspectAt === undefined) return;
-    this.edit(name).suspectAt = undefined;
-    this.wake(name);
-  }
-
   /**
    * Whether a queue may grow by this many bytes. It may take as much as all queues leave free, so
    * one that is flooded leaves half of the limit to the others.
    */
   hasRoom(name: string, bytes: number): boolean {
     const own = this.get(name)?.bytes ?? 0;
-    return own + bytes <= this.call.maxBytes - this.#heapBytes() && this.call.fits(bytes);
+    return own + bytes <= this.call.maxBytes - this.heapBytes() && this.call.fits(bytes);
   }
 
-  static bytesOf(data: string, ...texts: (string | undefined)[]): number {
-    return texts.reduce((sum, one = '') => sum + 4 * one.length, JOB_BYTES + 2 * data.length);
+  static bytesOf(data: string, { queue, key, traceparent, rule }: Omit<NewJob, 'number'>): number {
+    const texts = [queue, key, traceparent, rule?.cron, rule?.timeZone];
+    return texts.reduce<number>(
+      (sum, one = '') => sum + 4 * one.length,
+      JOB_BYTES + 2 * data.length,
+    );
   }
 
-  insert({ queue, number, due, key, traceparent, isScheduled }: NewJob, data: string): Job {
-    const bytes = Queues.bytesOf(data, queue, key, traceparent);
-    const lane = Lane.waiting;
+  /** @param given the lane, unless the job is an ordinary waiting one */
+  insert(added: NewJob, data: string, given?: Lane): Job {
+    const { queue, number, due, key, traceparent, isScheduled, rule, isSuspect } = added;
+    const bytes = Queues.bytesOf(data, added);
+    const lane = given ?? (isSuspect ? Lane.lost : Lane.waiting);
     // All properties are named: with a spread that adds some, an add took 27 us instead of 14.
     // oxfmt-ignore
     const job = {
       queue, number, due, key, traceparent, isScheduled, bytes,
-      lane, at: due, attempt: 0, lost: 0, token: 0,
+      lane, at: due, attempt: 0, lost: 0, token: 0, rule, isSuspect,
     };
     this.state.data.set(idOf(job), data);
     this.#replace(undefined, job);
     return job;
   }
 
+  change(job: Job, changes: Partial<Job>): void {
+    this.#replace(job, { ...job, ...changes });
+  }
+
   /** Makes a job wait until `due`. */
   enqueue(job: Job, due: number, changes: Partial<Job> = {}): void {
     const changed = { ...job, ...changes };
-    const lane = changed.lost > 0 ? Lane.lost : Lane.waiting;
+    if (changed.isDiscarded) return this.remove(job);
+    const lane = changed.lost > 0 || changed.isSuspect ? Lane.lost : Lane.waiting;
     this.#replace(job, { ...changed, lane, at: due, due });
   }
 
@@ -125,28 +133,10 @@ export class Queues {
     return running;
   }
 
-  /** Ends a failed attempt. The job waits until `retryAt`, or else becomes a dead letter. */
-  fail(job: Job, message: string, retryAt: number | undefined, lost: number = job.lost): void {
-    const { queue } = job;
-    const isRoomy = this.hasRoom(queue, 2 * message.length);
-    const error = isRoomy ? message : message.slice(0, SHORT_ERROR_CHARS);
-    this.edit(queue).failed += 1;
-    if (retryAt !== undefined) return this.enqueue(job, retryAt, { error, lost });
-    this.#replace(job, { ...job, lane: Lane.dead, at: this.date, due: this.date, error, lost });
-    if (this.get(queue)!.dead <= SCHEDULE_DEAD_LETTERS) return;
-    const oldest = firstIn(this.state, queue, Lane.dead)!;
-    if (oldest.isScheduled) this.remove(oldest);
-  }
-
   remove(job: Job): void {
     this.state.jobs.delete(idOf(job));
     this.state.data.delete(idOf(job));
     this.#replace(job, undefined);
-  }
-
-  /** Returns the id of the waiting or running job with this key. */
-  holderOf(queue: string, key: string | undefined): string | undefined {
-    return key === undefined ? undefined : this.state.keys.get(`${queue}:${key}`);
   }
 
   /** Asks the worker that has been idle longest to claim. The other idle ones ask a bit later. */
@@ -169,33 +159,52 @@ export class Queues {
   }
 
   #replace(before?: Job, after?: Job): void {
-    const { jobs, index, keys } = this.state;
+    const { jobs, index } = this.state;
     const job = (after ?? before)!;
     const { queue: name, number, key } = job;
-    const queue = this.edit(name);
     if (before !== undefined) {
       index.delete([name, before.lane, before.at, number]);
-      queue[STATE_OF_LANE[before.lane]] -= 1;
-      queue.bytes -= before.bytes;
+      this.#count(before, -1);
     }
     if (after !== undefined) {
       jobs.set(idOf(job), after);
       index.set([name, after.lane, after.at, number], 0);
-      queue[STATE_OF_LANE[after.lane]] += 1;
-      queue.bytes += after.bytes;
+      this.#count(after, 1);
     }
-    if (key !== undefined && isLive(before) !== isLive(after)) {
-      if (isLive(after)) keys.set(`${name}:${key}`, idOf(job));
-      else keys.delete(`${name}:${key}`);
-    }
+    if (key !== undefined) this.#moveKey(job, this.#indexOf(before), this.#indexOf(after));
     // Idle workers know when the first job of each lane is due, so only a new first one wakes them.
     // The turn of a schedule's run does not follow from its lane.
-    if (after === undefined || after.lane > Lane.waiting || !this.state.idle.has(name)) return;
+    if (after === undefined || !this.state.idle.has(name)) return;
+    if (after.lane > Lane.waiting && after.lane !== Lane.unplanned) return;
     if (job.isScheduled || firstIn(this.state, name, after.lane)?.number === number)
       this.wake(name);
   }
-}
 
-function isLive(job: Job | undefined): boolean {
-  return job !== undefined && job.lane !== Lane.dead;
+  #count(job: Job, sign: 1 | -1): void {
+    const queue = this.edit(job.queue);
+    const state = STATE_OF_LANE[job.lane];
+    const bytes = sign * (job.bytes + 2 * (job.detail?.length ?? 0));
+    queue[state] = (queue[state] ?? 0) + sign;
+    queue.bytes += bytes;
+    if (state === 'done') queue.doneBytes = (queue.doneBytes ?? 0) + bytes;
+    if (isOverdue(job)) queue.overdue = (queue.overdue ?? 0) + sign;
+  }
+
+  #indexOf(job: Job | undefined): KeyIndex | undefined {
+    if (job === undefined) return undefined;
+    if (job.lane === Lane.blocked) return 'blockedKeys';
+    if (job.lane !== Lane.dead && job.lane !== Lane.done) return 'keys';
+    return this.has('jobHandles') ? 'endedKeys' : undefined;
+  }
+
+  /** A key that becomes free passes to the job that is blocked behind it. */
+  #moveKey(job: Job, from: KeyIndex | undefined, to: KeyIndex | undefined): void {
+    if (from === to) return;
+    const { state } = this;
+    const [name, id] = [`${job.queue}:${job.key}`, idOf(job)];
+    if (from !== undefined && state[from].get(name) === id) state[from].delete(name);
+    if (to !== undefined) state[to].set(name, id);
+    const next = from === 'keys' ? withKey(state, 'blockedKeys', job) : undefined;
+    if (next !== undefined) this.change(next, { lane: next.rule ? Lane.unplanned : Lane.waiting });
+  }
 }

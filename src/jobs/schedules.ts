@@ -4,10 +4,12 @@
  */
 import { MISSED_MS, type DateRequest } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
-import { declarers, firstIn, idOf, Lane, type Schedule } from './state.ts';
+import { declarers, firstIn, idOf, jobsIn, Lane, type Schedule } from './state.ts';
 
 /** No date fires while a schedule has this many waiting runs. */
 const MAX_WAITING = 100;
+/** The most repeating jobs that one plan looks at. */
+const MAX_PLANNED = 100;
 
 /** Gives a schedule the rule of the newest worker of its queue. */
 export function reconcile(queues: Queues, name: string, isCleanStop = false): void {
@@ -44,6 +46,19 @@ export function plan(queues: Queues, name: string, serial: number, next: number)
   queues.state.schedules.set(name, { ...schedule, next });
 }
 
+/** Gives a date to the repeating job with this number, and to others that ask the same. */
+export function planRepeats(queues: Queues, name: string, number: number, next: number): void {
+  const asked = queues.state.jobs.get(idOf({ queue: name, number }));
+  if (asked?.lane !== Lane.unplanned) return;
+  const { cron, timeZone } = asked.rule!;
+  let left = MAX_PLANNED;
+  for (const job of jobsIn(queues.state, name, Lane.unplanned)) {
+    if (job.due >= next || left-- === 0) break;
+    const isAlike = job.rule!.cron === cron && job.rule!.timeZone === timeZone;
+    if (isAlike && job.due >= asked.due) queues.enqueue(job, next);
+  }
+}
+
 /** Adds the run of a date that is due, or skips it. */
 export function fire(queues: Queues, name: string): void {
   const { state, date } = queues;
@@ -73,7 +88,10 @@ export function nextDate(queues: Queues, name: string): number {
 
 export function dateRequest({ state }: Queues, name: string): DateRequest | undefined {
   const schedule = state.schedules.get(name);
-  if (schedule === undefined || schedule.next !== undefined) return undefined;
+  if (schedule === undefined || schedule.next !== undefined) {
+    const job = firstIn(state, name, Lane.unplanned);
+    return job && { ...job.rule!, missed: 'once', serial: job.number, after: job.due };
+  }
   const { cron, timeZone, missed } = schedule.rule;
   return { cron, timeZone, missed, serial: schedule.serial, after: schedule.after };
 }
@@ -88,14 +106,14 @@ export function addRun(
   const { state, date } = queues;
   const id = idOf({ queue, number });
   if (state.jobs.has(id)) return { id, added: false };
-  const isAlone = state.schedules.get(queue)!.rule.overlap === 'skip';
-  if (isAlone || queues.get(queue)!.waiting >= MAX_WAITING) {
+  const { rule, isSuspect } = state.schedules.get(queue)!;
+  if (rule.overlap === 'skip' || queues.get(queue)!.waiting >= MAX_WAITING) {
     const lanes = [Lane.waiting, Lane.lost, Lane.running];
     const earlier = lanes.map((lane) => firstIn(state, queue, lane)).find(Boolean);
     // A retry is brought forward, so that no backoff outlasts the schedule's period.
     if (earlier?.lane === Lane.waiting && earlier.due > date) queues.enqueue(earlier, date);
     if (earlier !== undefined) return { id: idOf(earlier), added: false };
   }
-  queues.insert({ queue, number, due, isScheduled: true }, '');
+  queues.insert({ queue, number, due, isScheduled: true, isSuspect }, '');
   return { id, added: true };
 }

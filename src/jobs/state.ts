@@ -1,12 +1,26 @@
 /** The replicated state of jobs. Its shape is a stored format: a change needs a level. */
 import { SortedMap } from '../machine-state/sorted-map.ts';
 import { StateMap } from '../machine-state/state-map.ts';
-import type { JobPolicy, JobRule, VoterView, WorkerIdentity } from '../registry/index.ts';
+import type { JobPolicy, JobRule, RepeatRule } from '../registry/index.ts';
+import type { VoterView, WorkerIdentity } from '../registry/index.ts';
 
-/** The parts of a queue, in the order of `index`. `lost` has waiting jobs that lost a run. */
-export const Lane = { lost: 0, waiting: 1, running: 2, dead: 3 } as const;
+/** The parts of a queue, in the order of `index`. */
+export const Lane = {
+  /** Waiting jobs that have lost a process. */
+  lost: 0,
+  waiting: 1,
+  running: 2,
+  dead: 3,
+  /** Jobs that wait for the end of the one with their key. */
+  blocked: 4,
+  /** Repeating jobs whose date a worker has yet to compute: the first of their rule after `due`. */
+  unplanned: 5,
+  done: 6,
+} as const;
 export type Lane = (typeof Lane)[keyof typeof Lane];
-export const STATE_OF_LANE = ['waiting', 'waiting', 'running', 'dead'] as const;
+// oxfmt-ignore
+export const STATE_OF_LANE =
+  ['waiting', 'waiting', 'running', 'dead', 'waiting', 'waiting', 'done'] as const;
 
 export interface Job {
   readonly queue: string;
@@ -19,7 +33,7 @@ export interface Job {
   readonly attempt: number;
   /** The number of its runs whose process was lost. */
   readonly lost: number;
-  /** What it counts against the limit of its queue. */
+  /** What it counts against the limit of its queue, besides `detail`. */
   readonly bytes: number;
   readonly isScheduled?: true | undefined;
   readonly key?: string | undefined;
@@ -27,6 +41,18 @@ export interface Job {
   /** The token of its latest run; 0 if there is none that may still end. */
   readonly token: number;
   readonly error?: string | undefined;
+  /** The JSON of its result if it is done, and the stack of its error if it is dead. */
+  readonly detail?: string | undefined;
+  /** The date of its first failure. */
+  readonly failingSince?: number | undefined;
+  /** The token of a run that has outlasted its default timeout. */
+  readonly overdueToken?: number | undefined;
+  /** At its end, another job with its key and data is added for the next date of this rule. */
+  readonly rule?: RepeatRule | undefined;
+  /** Its repetition was discarded during this run, which gets no retry. */
+  readonly isDiscarded?: true | undefined;
+  /** An earlier date of its rule has lost two processes, and none has succeeded since. */
+  readonly isSuspect?: true | undefined;
 }
 
 export interface Queue {
@@ -37,7 +63,12 @@ export interface Queue {
   readonly succeeded: number;
   readonly failed: number;
   readonly lastSuccess?: number | undefined;
-  /** When a voter went missing while it ran a job of this queue. A success clears it. */
+  readonly done?: number | undefined;
+  /** The part of `bytes` that finished jobs take. */
+  readonly doneBytes?: number | undefined;
+  readonly overdue?: number | undefined;
+  readonly expired?: number | undefined;
+  /** At level 5: when a voter went missing while it ran a job of this queue. */
   readonly suspectAt?: number | undefined;
 }
 
@@ -51,6 +82,8 @@ export interface Schedule {
   readonly unmetSince?: number | undefined;
   readonly skipped: number;
   readonly isRetired?: boolean | undefined;
+  /** What its new runs get as `Job.isSuspect`. */
+  readonly isSuspect?: true | undefined;
 }
 
 export interface Worker extends WorkerIdentity {
@@ -59,20 +92,24 @@ export interface Worker extends WorkerIdentity {
   readonly isLeaving?: true;
   /** Its latest failed attempts. */
   readonly failures?: readonly (readonly [id: string, date: number])[];
+  /** The id of the last job that it has claimed from the lane `lost`. */
+  readonly repeats?: string;
 }
 
 export interface JobsState {
   /** The last job number, token or serial; 0 only before the first command. */
   counter: number;
   voters: VoterView;
-  /** The latest run of a job that had lost one. No other such job begins until the date `until`. */
+  /** At level 5: the latest run of a job that had lost one. No other begins until `until`. */
   trial: { readonly token: number; readonly until: number };
   /** By id, which is `queue:number`. */
   readonly jobs: StateMap<string, Job>;
   /** JSON text by id. It is apart from `jobs`, whose entries are often replaced. */
   readonly data: StateMap<string, string>;
-  /** The ids of waiting and running jobs by `queue:key`. */
+  /** Ids by `queue:key`: of the job that holds the key, the blocked one, and the last that ended. */
   readonly keys: StateMap<string, string>;
+  readonly blockedKeys: StateMap<string, string>;
+  readonly endedKeys: StateMap<string, string>;
   readonly index: SortedMap<[queue: string, lane: Lane, at: number, number: number], 0>;
   readonly queues: SortedMap<string, Queue>;
   readonly schedules: StateMap<string, Schedule>;
@@ -91,6 +128,8 @@ export function initialState(): JobsState {
     jobs: new StateMap(),
     data: new StateMap(),
     keys: new StateMap(),
+    blockedKeys: new StateMap(),
+    endedKeys: new StateMap(),
     index: new SortedMap(),
     queues: new SortedMap(),
     schedules: new StateMap(),
@@ -102,6 +141,26 @@ export function initialState(): JobsState {
 
 export function idOf({ queue, number }: Pick<Job, 'queue' | 'number'>): string {
   return `${queue}:${number}`;
+}
+
+export type KeyIndex = 'keys' | 'blockedKeys' | 'endedKeys';
+
+export function withKey(
+  state: JobsState,
+  index: KeyIndex,
+  { queue, key }: Pick<Job, 'queue' | 'key'>,
+): Job | undefined {
+  const id = key === undefined ? undefined : state[index].get(`${queue}:${key}`);
+  return id === undefined ? undefined : state.jobs.get(id);
+}
+
+export function isOverdue({ lane, token, overdueToken }: Job): boolean {
+  return lane === Lane.running && token === overdueToken;
+}
+
+/** Whether it has probably ended the processes that it has lost. One loss may have any cause. */
+export function isSuspect(job: Job): boolean {
+  return job.lost >= 2 || job.isSuspect === true;
 }
 
 /** Yields the jobs of a lane in order; with `at`, only those at that position. */
@@ -124,10 +183,7 @@ export function declarers(state: JobsState, queue: string): readonly [Worker, Jo
     .filter(([worker]) => worker.isLeaving !== true);
 }
 
-/**
- * Whether the voters that the majority needs leave the lost jobs of a queue alone. They take them
- * only in a cluster of one or two that misses no voter, and has no other worker for them.
- */
+/** Whether a voter is missing, or a queue has a worker that the majority does not need. */
 export function sparesVoters(state: JobsState, queue: string): boolean {
   const { missing, needed } = state.voters;
   if (missing.length > 0) return true;

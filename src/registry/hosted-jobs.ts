@@ -3,8 +3,15 @@ import type { HostedState } from './hosted-state.ts';
 import type { QueueDetails, VoterView } from './schema/job-types.ts';
 import type { RegistryError } from './schema/types.ts';
 
-/** Returns an error if the caller lacks a permission on the queue. */
-export type QueuePermission = (verb: 'read' | 'write', queue: string) => RegistryError | undefined;
+/** Returns an error if the caller lacks a permission on the queue; without one, on every queue. */
+export type QueuePermission = (verb: 'read' | 'write', queue?: string) => RegistryError | undefined;
+
+/** The memory that a queue needs, and at which it would be full, in bytes. */
+export interface QueueUse {
+  readonly name: string;
+  readonly used: number;
+  readonly limit: number;
+}
 
 /** The context of a command of jobs. It is the same on every replica. */
 export interface JobsCall {
@@ -17,6 +24,8 @@ export interface JobsCall {
   readonly isTrusted: boolean;
   /** The heap that all jobs together may take, in bytes. */
   readonly maxBytes: number;
+  /** The setting from which `maxBytes` follows. */
+  readonly limit: 'maxStateBytes' | 'maxMachineBytes';
   /** Whether the state has memory left for this many bytes. */
   fits(bytes: number): boolean;
   /** The size of the largest result that can be cached for retries now. */
@@ -34,7 +43,9 @@ export interface HostedJobs extends HostedState {
   /** Like `HostedMachine.run`. It throws only `RejectedCall`. */
   run(body: Uint8Array, call: JobsCall): Uint8Array;
   query(body: Uint8Array, level: number, denial: QueuePermission): Uint8Array;
-  queues(): readonly QueueDetails[];
+  queues(level: number): readonly QueueDetails[];
+  /** @param freeBytes the most for which `JobsCall.fits` holds */
+  use(maxBytes: number, freeBytes: number): readonly QueueUse[];
   /** For the leader: a command that records ended sessions and missing voters, if there are any. */
   due(isOpen: (session: number) => boolean, voters: () => VoterView): Uint8Array | undefined;
 }

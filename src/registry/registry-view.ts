@@ -1,5 +1,6 @@
-import type { HostedJobs } from './hosted-jobs.ts';
-import { queuePermission } from './commands/jobs.ts';
+import type { QueueUse } from './hosted-jobs.ts';
+import type { QueueDetails } from './schema/job-types.ts';
+import { queuePermission, queueUse } from './commands/jobs.ts';
 import { checkNotDiverged } from './commands/machines.ts';
 import { REGISTRY } from './machine-digests.ts';
 import type { CurrentState } from './entry-applier.ts';
@@ -93,9 +94,11 @@ export class RegistryView {
   }
 
   /** The machine of jobs, once the cluster has used it. */
-  get jobs(): Pick<HostedJobs, 'queues'> | undefined {
-    const { jobs } = this.#current.state.machines;
-    return jobs?.isUsed === true ? jobs : undefined;
+  get jobs(): { queues(): readonly QueueDetails[]; use(): readonly QueueUse[] } | undefined {
+    const { state } = this.#current;
+    const { jobs } = state.machines;
+    if (jobs?.isUsed !== true) return undefined;
+    return { queues: () => jobs.queues(state.level), use: () => queueUse(state) };
   }
 
   mayReadQueue(login: number, name: string): boolean {

@@ -61,7 +61,8 @@ test('[JOB-41] a schedule is overdue from its first unmet date, unless it is ret
   const counts = { waiting: 0, running: 0, dead: 0, succeeded: 0, failed: 0, workers: 0 };
   const of = (name: string, schedule: Partial<ScheduleDetails>): QueueDetails => {
     const details = { isRetired: false, ...schedule } as ScheduleDetails;
-    return { name, ...counts, isWithheld: false, firstDue: 93_000, schedule: details };
+    const more = { done: 0, overdue: 0, expired: 0 };
+    return { name, ...counts, ...more, isWithheld: false, firstDue: 93_000, schedule: details };
   };
   const queues = [
     of('well', { next: 200_000 }),

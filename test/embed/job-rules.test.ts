@@ -1,103 +1,10 @@
-/** The replicated rules of jobs, with several workers whose sessions and nodes a test controls. */
+/** The replicated rules of jobs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
-import { JobsMachine } from '../../src/jobs/index.ts';
 import { JOB_REQUESTS, RejectedCall } from '../../src/registry/index.ts';
-import type { EndedRun, JobClaims, JobPolicy, VoterView } from '../../src/registry/index.ts';
-
-const POLICY: JobPolicy = { attempts: 10, lostRuns: 2, lostDelayMs: 30_000 };
-const RULE = { cron: '* * * * *', timeZone: 'UTC', missed: 'once', overlap: 'allow' } as const;
-const COMPLETE = { missing: [], needed: [] };
-
-/** The worker of session N runs on the node `nN`. */
-class Rig {
-  machine = new JobsMachine();
-  level = NEWEST_LEVEL;
-  date = 1_900_000_000_000;
-  maxBytes = Infinity;
-  readonly closed = new Set<number>();
-  readonly woken: number[] = [];
-
-  apply(command: unknown, session = 0) {
-    const body = command instanceof Uint8Array ? command : Buffer.from(JSON.stringify(command));
-    try {
-      const result = this.machine.run(body, {
-        level: this.level,
-        date: this.date,
-        session,
-        isTrusted: true,
-        maxBytes: this.maxBytes,
-        fits: () => true,
-        maxResultBytes: () => Infinity,
-        denial: () => undefined,
-        ttlOf: (id) => (id === 0 || this.closed.has(id) ? undefined : 15_000),
-        wake: (_, worker) => this.woken.push(worker),
-      });
-      this.machine.commit();
-      return JSON.parse(Buffer.from(result).toString());
-    } finally {
-      this.machine.rollBack();
-    }
-  }
-
-  add(data = '1', queue = 'q'): string {
-    return this.apply({ type: 'add', queue, data }).id;
-  }
-
-  sync(session: number, want: object = {}, more: object = {}): JobClaims {
-    const worker = { label: `w${session}`, node: `n${session}`, since: session };
-    const wants = [{ queue: 'q', count: 10, policy: POLICY, ...want }];
-    return this.apply({ type: 'sync', worker, ended: [], wants, ...more }, session)[0];
-  }
-
-  claim(session: number, want: object = {}, ended: readonly EndedRun[] = []): string[] {
-    return this.sync(session, want, { ended }).runs.map(([id]) => id);
-  }
-
-  sweep(voters: VoterView = COMPLETE): void {
-    const body = this.machine.due(
-      (id) => !this.closed.has(id),
-      () => voters,
-    );
-    if (body !== undefined) this.apply(body);
-  }
-
-  /** Plans the next date of the schedule `q` for now, and lets the worker claim. */
-  tick(session: number, rule: object = RULE): JobClaims {
-    const policy = { ...POLICY, rule };
-    const { dateRequest } = this.sync(session, { policy, count: 0 });
-    this.date += 60_000;
-    return this.sync(session, { policy, plan: dateRequest && [dateRequest.serial, this.date] });
-  }
-
-  get queue() {
-    return this.machine.queues().find(({ name }) => name === 'q')!;
-  }
-
-  get snapshot(): string {
-    return Buffer.concat([...this.machine.capture()]).toString('latin1');
-  }
-}
-
-test('[JOB-12] lost runs are repeated late and one at a time, until a job is lost twice', () => {
-  const rig = new Rig();
-  const ids = [rig.add(), rig.add(), rig.add()];
-  assert.deepEqual(rig.claim(1), ids);
-  rig.closed.add(1);
-  rig.sweep();
-  assert.deepEqual(rig.sync(2), { runs: [], nextInMs: 30_000 });
-  rig.date += 30_000;
-  const [[id, token, attempt] = assert.fail(), ...others] = rig.sync(2).runs;
-  assert.deepEqual([id, attempt, others], [ids[0], 2, []]);
-  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 5_000 });
-  assert.deepEqual(rig.claim(2, {}, [[id, token, 'done']]), [ids[1]]);
-  rig.closed.add(2);
-  rig.sweep();
-  rig.date += 5_000;
-  assert.deepEqual(rig.claim(3), [ids[2]]);
-  assert.deepEqual([rig.queue.dead, rig.queue.succeeded, rig.queue.failed], [1, 1, 4]);
-});
+import type { EndedRun } from '../../src/registry/index.ts';
+import { POLICY, Rig, RULE } from './support/job-rig.ts';
 
 test('[JOB-12] a late success counts until another run has begun', () => {
   const rig = new Rig();
@@ -123,49 +30,6 @@ test('[JOB-10] claims whose response was lost are given back', () => {
   );
 });
 
-test('[JOB-13] needed voters leave a lost job alone, and its queue for five minutes', () => {
-  const rig = new Rig();
-  const poison = rig.add();
-  rig.claim(1);
-  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
-  const other = rig.add();
-  assert.deepEqual(rig.sync(2), { runs: [], nextInMs: 300_000 });
-  assert.equal(rig.queue.isWithheld, true);
-  rig.closed.add(1);
-  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
-  rig.date += 300_000;
-  assert.deepEqual(rig.claim(2), [other]);
-  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: null });
-  rig.woken.length = 0;
-  rig.sweep();
-  assert.deepEqual(rig.claim(rig.woken[0]!), [poison]);
-});
-
-test('[JOB-13] an only voter takes a lost job only if no other process can', () => {
-  const rig = new Rig();
-  const id = rig.add();
-  rig.claim(1);
-  rig.claim(3, { count: 0 });
-  rig.closed.add(1);
-  rig.sweep({ missing: [], needed: ['n2'] });
-  rig.date += 30_000;
-  assert.deepEqual([rig.claim(2), rig.queue.isWithheld], [[], false]);
-  rig.sync(3, {}, { isLeaving: true });
-  assert.deepEqual(rig.claim(2), [id]);
-});
-
-test('[JOB-13] a job whose attempt failed just before its voter went missing waits, too', () => {
-  const rig = new Rig();
-  rig.add();
-  const [id, token] = rig.sync(1).runs[0]!;
-  rig.claim(1, {}, [[id, token, 'failed', 1_000, 'it failed']]);
-  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
-  rig.date += 600_000;
-  assert.deepEqual(rig.claim(2), []);
-  rig.sweep();
-  assert.deepEqual(rig.claim(2), [id]);
-});
-
 test('[JOB-13] a voter that stops cleanly after a failed attempt holds nothing up', () => {
   const rig = new Rig();
   rig.add();
@@ -188,29 +52,7 @@ test('[JOB-11] a schedule is discarded with its unfinished runs and dead letters
   rig.sweep();
   assert.deepEqual([rig.queue.waiting, rig.queue.dead], [2, 1]);
   assert.equal(rig.apply({ type: 'discard', id: 'q' }), true);
-  assert.deepEqual(rig.machine.queues(), []);
-});
-
-test('[JOB-13] a cluster of two goes on when its voter is back, or five minutes after', () => {
-  for (const [needed, waitMs] of [[['n2', 'n1'], 0] as const, [['n2'], 180_000] as const]) {
-    const rig = new Rig();
-    rig.tick(1);
-    rig.sweep({ missing: ['n1'], needed: ['n2'] });
-    assert.deepEqual([rig.tick(2).runs, rig.tick(2).runs], [[], []]);
-    rig.sweep({ missing: [], needed });
-    assert.equal(rig.sync(2, { count: 1 }).nextInMs ?? 0, waitMs);
-    rig.date += waitMs;
-    rig.claim(2);
-    assert.equal(rig.queue.waiting, 0);
-  }
-});
-
-test('[JOB-13] a schedule that a missing voter ran waits for it, except on other processes', () => {
-  const rig = new Rig();
-  assert.equal(rig.tick(1).runs.length, 1);
-  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
-  for (let i = 0; i < 10; i++) assert.deepEqual(rig.tick(2).runs, []);
-  assert.equal(rig.tick(4).runs.length, 10);
+  assert.deepEqual(rig.machine.queues(NEWEST_LEVEL), []);
 });
 
 test('[JOB-3] with overlap wait, a date also waits for the retries of an earlier one', () => {
@@ -250,7 +92,7 @@ test('[JOB-11] the newest worker sets the rule, and a rollback brings the old on
   rig.sweep();
   assert.deepEqual([rig.queue.schedule?.isDormant, rig.queue.schedule?.isRetired], [true, false]);
   assert.equal(rig.apply({ type: 'discard', id: 'q' }), true);
-  assert.deepEqual(rig.machine.queues(), []);
+  assert.deepEqual(rig.machine.queues(NEWEST_LEVEL), []);
 });
 
 test('[JOB-11] missed says what becomes of the dates of an outage', () => {
@@ -317,9 +159,12 @@ test('[JOB-23] level 5 ignores an unknown field, and level 6 rejects it at any d
   const calls = {
     'field other': () => rig.apply({ type: 'add', queue: 'q', data: '', other: null }),
     'field keep': () => rig.sync(1, { policy: { ...POLICY, keep: 1 } }),
-    'field 5': () => rig.sync(1, {}, { ended: [['q:1', 1, 'done', 0, '', 'result']] }),
+    'field 6': () => rig.sync(1, {}, { ended: [['q:1', 1, 'done', 0, '', 'result', 1]] }),
   };
-  for (const [what, call] of Object.entries({ ...calls, type: () => rig.apply({ type: 'get' }) })) {
+  for (const [what, call] of Object.entries({
+    ...calls,
+    type: () => rig.apply({ type: 'move' }),
+  })) {
     const message = `the ${what} of this request of jobs needs a cluster level above ${rig.level}`;
     assert.throws(call, {
       rejection: { type: 'error', code: 'wrong-version', message, fields: {} },
@@ -359,9 +204,21 @@ test('[JOB-20] damaged commands are rejected without a change, or keep the state
   const id = rig.add();
   const [, token] = rig.sync(1).runs[0]!;
   const wants = [{ queue: 'q', count: 1, policy: { ...POLICY, rule: RULE }, plan: [1, 2] }];
+  const policy = { ...POLICY, keepDoneMs: 1, keepDeadMs: 1 };
+  const kept = [{ queue: 'q', count: 1, policy, overdue: [id] }];
   const commands = [
     { type: 'add', queue: 'q', data: '1', key: 'k', delayMs: 1, at: 1, traceparent: 't' },
     { type: 'sync', worker, ended: [[id, token, 'failed', 1, 'e']], wants, holds: [1] },
+    {
+      type: 'addKeyed',
+      queue: 'q',
+      data: '1',
+      key: 'k',
+      replace: true,
+      rule: { cron: 'c', timeZone: 'z' },
+    },
+    { type: 'discardKeyed', queue: 'q', key: 'k' },
+    { type: 'sync', worker, ended: [[id, token, 'done', 0, '', '1']], wants: kept, leaves: ['q'] },
     { type: 'sweep', missing: ['n1'], needed: ['n2'] },
     { type: 'retry', id },
     { type: 'discard', id },

@@ -20,7 +20,9 @@ const { stopTimeoutMs } = defaults.node.settings;
 const REPLICA = { handOverMs: defaults.handOverMs, stopTimeoutMs };
 const FIXED = { handOverMs: undefined, stopTimeoutMs };
 const SIGNAL = { serviceDrainMs: resolveShutdown(true)!.drainTimeoutMs };
-const JOBS = { jobsDrainMs: workSettings('q', () => {}, {}).drainMs };
+const JOBS = {
+  jobsDrainMs: workSettings({ name: 'q', schema: undefined, handler() {} }, {}).drainMs,
+};
 
 const exit = (settings: StopSettings) => stopPlan({ ...SIGNAL, ...settings }).exitMs / 1000;
 const effects = (settings: StopSettings) => stopPlan(settings).effectsMs / 1000;

@@ -198,7 +198,12 @@ for (const { level } of LEVELS) {
 }
 
 /** Queries are not replicated. As commands, they are rejected. */
-const JOB_QUERIES: Readonly<Record<JobQuery['type'], true>> = { queues: true, list: true };
+const JOB_QUERIES: Readonly<Record<JobQuery['type'], true>> = {
+  queues: true,
+  list: true,
+  get: true,
+  getKeyed: true,
+};
 
 /** Names the fields that a level has, like `sync.wants.policy.limit`. */
 function* fieldsUpTo(level: number, path: string, table: FieldTable): Generator<string> {

@@ -1,12 +1,15 @@
 /** Types for jobs: queues and schedules whose handlers run in the processes that declare them. */
 import type { StandardSchema } from '../../base/standard-schema.ts';
 import type { JobDetails, JobOverlap, JobState, MissedRuns } from '../../registry/schema/index.ts';
-import type { QueueDetails, ScheduleDetails } from '../../registry/schema/index.ts';
+import type { QueueDetails, RepeatRule, ScheduleDetails } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration } from './common.ts';
 import type { ReadOptions } from './keys.ts';
 import type { Operation } from './transactions.ts';
 
-export type { JobDetails, JobOverlap, JobState, QueueDetails, ScheduleDetails };
+export type { JobDetails, JobOverlap, JobState, QueueDetails, RepeatRule, ScheduleDetails };
+
+/** A job in any state. It is `done` only while `keep.done` keeps it. */
+export type FoundJob<Data = unknown> = JobDetails<Data, JobState | 'done'>;
 
 /** One attempt of a job. */
 export interface JobRun {
@@ -19,25 +22,61 @@ export interface JobRun {
   /** The date of a schedule's run, or when this attempt of a queue's job became due. */
   readonly due: Date;
   /**
-   * Aborts at `timeout`, at the end of `drain`, and when the process may have lost its session. The
-   * run then counts as unfinished, even if its handler returns.
+   * Aborts at `timeout`, at the end of `drain`, and when the process may have lost its session. If the
+   * handler has read this property, the run then counts as unfinished, even if the handler returns.
    */
   readonly signal: AbortSignal;
   /** The W3C trace context with which the job was added. */
   readonly traceparent: string | undefined;
+  /** The key with which the job was added. */
+  readonly key?: string | undefined;
+}
+
+/** An attempt that has failed, as `onError` gets it. */
+export interface FailedRun<Data = unknown> extends JobRun {
+  /** What the handler got; the stored JSON value if the schema has rejected it. */
+  readonly data: Data;
+  /** Whether the job becomes a dead letter. */
+  readonly isLast: boolean;
+}
+
+/** How long a queue or schedule keeps its ended jobs. The longest time of its workers applies. */
+export interface KeepOptions {
+  /**
+   * Keeps finished jobs, with their return value if its JSON has at most 64 Ki characters. They are
+   * deleted sooner if memory is short. By default none is kept.
+   */
+  readonly done?: Duration | undefined;
+  /** Deletes dead letters after this time; never by default. */
+  readonly dead?: Duration | undefined;
+}
+
+/** The handler of one queue or schedule in this process. */
+export interface JobHandler extends AsyncDisposable {
+  /** Like `jobs.stop`, for this handler alone. Its name can get another handler at once. */
+  stop(options?: { readonly drain?: Duration | undefined }): Promise<void>;
 }
 
 /** Options of `work`. */
-export interface WorkOptions {
+export interface WorkOptions<Data = unknown> {
   /** The most runs at a time in this process, up to 1,000; 10 by default. */
   readonly concurrency?: number | undefined;
   /** The most runs at a time in all processes; no limit by default. */
   readonly limit?: number | undefined;
-  /** After this many attempts the job is a dead letter; 10 for a queue, and 3 for a schedule. */
+  /**
+   * After this many attempts the job is a dead letter; 10 for a queue, 3 for a schedule, and no
+   * limit with `retryFor`.
+   */
   readonly attempts?: number | undefined;
+  /** Retries a job until this time has passed since its first failure. */
+  readonly retryFor?: Duration | undefined;
+  readonly keep?: KeepOptions | undefined;
   /** The delay after a failed attempt. By default it doubles from 1 s to 1 h, with jitter. */
   readonly retryDelay?: Duration | ((attempt: number) => Duration) | undefined;
-  /** A run that takes longer has failed; 15 min for a queue, and 1 h for a schedule. */
+  /**
+   * A run that takes longer has failed. Without this option, its signal aborts after 15 min, or 1 h
+   * for a schedule, but the run lasts until its handler ends, for up to a day.
+   */
   readonly timeout?: Duration | undefined;
   /** How long `stop` and `close` wait for a run before they abort it; 15 s by default. */
   readonly drain?: Duration | undefined;
@@ -49,8 +88,8 @@ export interface WorkOptions {
    * The delay after such a loss; 30 s by default, and at least the `sessionTtl` of that process.
    */
   readonly lostDelay?: Duration | undefined;
-  /** Called for each failed attempt. By default a warning is printed. */
-  readonly onError?: ((error: unknown, run: JobRun) => unknown) | undefined;
+  /** Called for each attempt that fails in this process. By default a warning is printed. */
+  readonly onError?: ((error: unknown, run: FailedRun<Data>) => unknown) | undefined;
 }
 
 /** The rule of a schedule, and the options of its runs. */
@@ -76,12 +115,24 @@ export interface CronOptions extends Omit<WorkOptions, 'limit'> {
 export interface JobOptions {
   /** While a job of the queue with this key waits or runs, no other is added. */
   readonly key?: string | undefined;
-  /** Run it no earlier than after this time. */
+  /**
+   * Replaces a waiting job with the same `key`. If that job runs, this one waits behind it, and
+   * cancels those of its retries that would come later than this one is due.
+   */
+  readonly replace?: boolean | undefined;
+  /**
+   * Runs it at each date of this rule, until its `key` is discarded or replaced. Dates that pass
+   * while it is unfinished are skipped. With `delay` or `at`, the rule begins then.
+   */
+  readonly cron?: string | undefined;
+  /** The time zone of `cron`; `UTC` by default. */
+  readonly timeZone?: string | undefined;
+  /** Run it no earlier than after this time. A negative number means now. */
   readonly delay?: Duration | undefined;
   /** Run it no earlier than at this date, by the leader's clock. */
   readonly at?: Date | undefined;
   /** A W3C trace context, which its runs get. */
-  readonly traceparent?: string | undefined;
+  readonly traceparent?: string | null | undefined;
 }
 
 /** The result of adding a job. */
@@ -94,7 +145,10 @@ export interface AddedJob {
 
 /** Options of `queue`. */
 export interface QueueOptions<In, Out> {
-  /** Checks the data when a job is added, and again before each run, which gets its output. */
+  /**
+   * Checks the JSON of the data when a job is added, and again before each run, which gets its
+   * output. The job is stored with the schema's defaults, and without the fields that it strips.
+   */
   readonly schema?: StandardSchema<In, Out> | undefined;
 }
 
@@ -106,25 +160,33 @@ export interface JobQueue<In = unknown, Out = In> {
    *
    * @throws HoldfastError `invalid-value` if the data is not JSON or fails the schema, `too-large`,
    * `state-full` if the backlog has used up its memory, `wrong-version` until the cluster has level
-   * 5, and any error of a write
+   * 5, or 6 for `replace` and `cron`, and any error of a write
    */
   add(data: In, options?: JobOptions & CallOptions): Promise<AddedJob>;
   /** Returns an operation that adds the job in a transaction of the registry. */
   op(data: In, options?: JobOptions): Promise<Operation<AddedJob>>;
+  /** Returns the newest job with this key, whose data is the stored JSON value. */
+  get(key: string, options?: ReadOptions): Promise<FoundJob | undefined>;
+  /**
+   * Deletes the waiting job with this key, and ends its `cron`. A run that has begun goes on.
+   * Resolves to false if there was nothing to delete or end.
+   */
+  discard(key: string, options?: CallOptions): Promise<boolean>;
   /**
    * Runs the queue's jobs in this process, beginning as soon as the cluster can be reached. A job
    * is done when its handler returns or resolves, and is retried if that throws.
    *
    * @throws HoldfastError `invalid-argument` for invalid options, or a second handler
    */
-  work(handler: (data: Out, run: JobRun) => unknown, options?: WorkOptions): void;
+  work(handler: (data: Out, run: JobRun) => unknown, options?: WorkOptions<Out>): JobHandler;
 }
 
 /** Options of `jobs.list`. */
-export interface ListJobsOptions extends ReadOptions {
+export interface ListJobsOptions<State extends JobState | 'done' = JobState> extends ReadOptions {
   /** The name of a queue or schedule; all by default. */
   readonly queue?: string | undefined;
-  readonly state?: JobState | undefined;
+  /** All but `done` by default. */
+  readonly state?: State | undefined;
   /** 100 by default. */
   readonly limit?: number | undefined;
   /** Start after the job with this `cursor`. */
@@ -150,7 +212,7 @@ export interface Jobs {
    * @example
    * node.jobs.cron('report', '0 2 * * *', sendReport);
    */
-  cron(name: string, when: string | CronOptions, handler: (run: JobRun) => unknown): void;
+  cron(name: string, when: string | CronOptions, handler: (run: JobRun) => unknown): JobHandler;
   /**
    * Returns a queue. It need not be created.
    *
@@ -160,8 +222,12 @@ export interface Jobs {
    * await mails.add({ to }, { delay: '10m' });
    */
   queue<In = unknown, Out = In>(name: string, options?: QueueOptions<In, Out>): JobQueue<In, Out>;
-  /** Lists unfinished jobs and dead letters, by queue and state. */
-  list(options?: ListJobsOptions): Promise<readonly JobDetails[]>;
+  /** Returns the job with this id. */
+  get(id: string, options?: ReadOptions): Promise<FoundJob | undefined>;
+  /** Lists jobs, by queue and state. Rejects a caller who may read no queue. */
+  list<State extends JobState | 'done' = JobState>(
+    options?: ListJobsOptions<State>,
+  ): Promise<readonly JobDetails<unknown, State | JobState>[]>;
   /** Returns the counts of all queues and schedules that the caller may read. */
   queues(options?: ReadOptions): Promise<readonly QueueDetails[]>;
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;
@@ -171,7 +237,7 @@ export interface Jobs {
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**
-   * Deletes a dead or waiting job by its id, or a dormant schedule with its runs by its name.
+   * Deletes a job that does not run by its id, or a dormant schedule with its runs by its name.
    * Resolves to false if there is none.
    */
   discard(id: string, options?: CallOptions): Promise<boolean>;

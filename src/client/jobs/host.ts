@@ -1,16 +1,16 @@
 /** What jobs need from a client. `testJobs` provides the same without a cluster. */
 import { HoldfastError, levelFor, releaseOf, supports } from '../../base/index.ts';
-import type { Feature, Outcome } from '../../base/index.ts';
-import { JOB_REQUESTS, JOBS, visitJobFields } from '../../registry/schema/index.ts';
+import type { Feature } from '../../base/index.ts';
+import { JOB_REQUESTS, JOBS } from '../../registry/schema/index.ts';
 import type { JobRequest } from '../../registry/schema/index.ts';
-import type { MachineAnswer, RawMachine, RawMachineCommand } from '../api/machines.ts';
+import type { RawMachine, RawMachineCommand } from '../api/machines.ts';
 import type { Session } from '../api/sessions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { statusIn } from '../link/link.ts';
 import { machineCalls } from '../machines/raw-machine.ts';
 import { programNamed, type ClientEnvironment } from '../time/environment.ts';
 
-/** How a cluster without jobs rejects them: it takes them for a user's machine that it lacks. */
+/** How a cluster rejects a request of a later level. Without jobs it lacks their machine. */
 const BELOW_LEVEL: ReadonlySet<string> = new Set(['no-such-machine', 'invalid-command', 'denied']);
 
 export type WorkerSession = Pick<Session, 'id' | 'signal' | 'close'>;
@@ -55,40 +55,20 @@ export function encodeRequest(request: JobRequest): RawMachineCommand {
   return { needs: 1, body: Buffer.from(JSON.stringify(request)) };
 }
 
-type Send<T = MachineAnswer> = (encoded: RawMachineCommand) => Promise<T>;
-
-/** Sends a request unless the cluster's level lacks one of its fields: level 5 would ignore it. */
-export function sendAtLevel<T>(host: JobsHost, request: JobRequest, send: Send<T>): Promise<T> {
-  const used: Feature[] = [];
-  visitJobFields(request, JOB_REQUESTS[request.type], (one) => one !== 'jobs' && used.push(one!));
-  const lacking = (): Feature | undefined => used.find((one) => !supports(host.level(), one));
-  if (lacking() === undefined) return send(encodeRequest(request));
-  // The level may be unknown until a node has responded.
-  return host.machine.query(encodeRequest({ type: 'list', limit: 0 }).body).then(() => {
-    if (lacking()) throw tooEarly('this call needs', levelFor(lacking()!), 'not-applied');
-    return send(encodeRequest(request));
-  });
-}
-
 export function decodeResult({ buffer, byteOffset, length }: Uint8Array): unknown {
   return JSON.parse(Buffer.from(buffer, byteOffset, length).toString());
 }
 
-export function resultOf<T>(host: JobsHost, request: JobRequest, send: Send): Promise<T> {
-  return sendAtLevel(host, request, send).then(
-    ({ payload }) => decodeResult(payload) as T,
-    (error: unknown) => explainLevel(host, error),
-  );
-}
-
-/** Rethrows an error, in terms of jobs if the cluster's level is too low for them. */
-export function explainLevel(host: JobsHost, error: unknown): never {
+/** Rethrows the error of a request, in terms of levels if the cluster's is too low for it. */
+export function explainLevel(host: JobsHost, type: JobRequest['type'], error: unknown): never {
   if (!(error instanceof HoldfastError) || !BELOW_LEVEL.has(error.code)) throw error;
-  if (supports(host.level(), 'jobs') && error.code !== 'no-such-machine') throw error;
-  throw tooEarly('jobs need', levelFor('jobs'), error.outcome);
+  const feature = JOB_REQUESTS[type].type;
+  if (supports(host.level(), feature) && error.code !== 'no-such-machine') throw error;
+  throw tooEarly(feature, error.outcome);
 }
 
-function tooEarly(what: string, level: number, outcome: Outcome): HoldfastError {
+export function tooEarly(feature: Feature, outcome: HoldfastError['outcome']): HoldfastError {
+  const [what, level] = [feature === 'jobs' ? 'jobs need' : 'this call needs', levelFor(feature)];
   const rule = `${what} cluster level ${level}: every node must run ${releaseOf(level)} or later`;
   const text = `${rule}. \`holdfast level\` shows what the cluster waits for`;
   return new HoldfastError('wrong-version', text, { outcome });

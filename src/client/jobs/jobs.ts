@@ -1,17 +1,20 @@
 /** Implements `Jobs`: the calls of producers and operators. Handlers go to a `JobWorker`. */
 import { checkKnownOptions, HoldfastError, optionNames, supports } from '../../base/index.ts';
 import { isStandardSchema, SCHEMA_LIBRARIES } from '../../base/standard-schema.ts';
-import { JOB_LIMITS, type JobCommand, type JobQuery } from '../../registry/schema/index.ts';
+import { JOB_LIMITS, JOB_REQUESTS, type JobCommand } from '../../registry/schema/index.ts';
+import type { JobQuery, StoredJob } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration } from '../api/common.ts';
-import type { AddedJob, CronOptions, JobAddEvent, JobDetails, JobOptions } from '../api/jobs.ts';
-import type { JobQueue, JobRun, Jobs, ListJobsOptions } from '../api/jobs.ts';
-import type { QueueDetails, QueueOptions, ScheduleDetails } from '../api/jobs.ts';
+import type { AddedJob, CronOptions, FoundJob, JobAddEvent, JobDetails } from '../api/jobs.ts';
+import type { JobHandler, JobOptions, JobQueue, JobRun, Jobs, JobState } from '../api/jobs.ts';
+import type { ListJobsOptions, QueueDetails, QueueOptions } from '../api/jobs.ts';
+import type { ScheduleDetails, WorkOptions } from '../api/jobs.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
-import { decodeResult, resultOf, sendAtLevel, type JobsHost } from './host.ts';
-import { addCommand, checkFunction, checkName, cronSettings, durationOrZero } from './options.ts';
-import { invalid, parseData, withChecked, workSettings } from './options.ts';
+import { foundJob, withStoredText } from './data.ts';
+import { decodeResult, encodeRequest, explainLevel, tooEarly, type JobsHost } from './host.ts';
+import { addCommand, checkFunction, checkName, checkText, cronSettings } from './options.ts';
+import { durationOrZero, invalid, workSettings, type WorkSettings } from './options.ts';
 import { traceAdd } from './tracing.ts';
 import { JobWorker } from './worker.ts';
 
@@ -26,8 +29,10 @@ const LIST_NAMES = optionNames<ListJobsOptions>({
   signal: true,
   consistency: true,
 });
-const STATES: readonly unknown[] = [undefined, 'waiting', 'running', 'dead'];
+const STATES: readonly unknown[] = [undefined, 'waiting', 'running', 'dead', 'done'];
 const DEFAULT_LIST_LIMIT = 100;
+
+type StopOptions = Parameters<Jobs['stop']>[0];
 
 export class ClientJobs implements Jobs {
   readonly worker: JobWorker;
@@ -50,10 +55,10 @@ export class ClientJobs implements Jobs {
     when: string | CronOptions,
     handler: (run: JobRun) => unknown,
     ...more: unknown[]
-  ): void {
+  ): JobHandler {
     const form = 'cron(name, { cron: expression, timeZone }, handler)';
     if (more.length > 0) throw invalid(`put options beside the cron expression: ${form}`);
-    this.worker.add(cronSettings(name, when, handler));
+    return this.#handle(cronSettings(name, when, handler));
   }
 
   queue<In, Out>(name: string, queueOptions: QueueOptions<In, Out> = {}): JobQueue<In, Out> {
@@ -68,11 +73,11 @@ export class ClientJobs implements Jobs {
       job: JobOptions,
       use: (add: JobCommand) => Promise<T>,
     ): Promise<T> => {
-      const event: JobAddEvent = { queue: name, traceparent: job.traceparent };
+      const event: JobAddEvent = { queue: name, traceparent: job.traceparent ?? undefined };
       return traceAdd(event, () => {
-        const command = addCommand(name, data, { ...job, traceparent: event.traceparent });
+        const command = addCommand(name, { ...job, traceparent: event.traceparent });
         this.#checkStore(name);
-        return withChecked(name, schema, data, () => use(command));
+        return withStoredText(name, schema, data, (text) => use({ ...command, data: text }));
       }) as Promise<T>;
     };
     return {
@@ -87,35 +92,66 @@ export class ClientJobs implements Jobs {
       },
       op: async (data, options = {}) => {
         const command = await prepare(data, options, (add) => Promise.resolve(add));
-        // Rejects with the reason if the cluster has no jobs yet.
-        if (!supports(this.#host.level(), 'jobs')) await this.list({ limit: 0 });
-        const encoded = await sendAtLevel(this.#host, command, (one) => Promise.resolve(one));
-        const operation = this.#host.machine.operation(encoded);
+        const feature = JOB_REQUESTS[command.type].type;
+        // The level is unknown until a node has responded.
+        if (!supports(this.#host.level(), feature)) await this.list({ limit: 0 });
+        if (!supports(this.#host.level(), feature)) throw tooEarly(feature, 'not-applied');
+        const operation = this.#host.machine.operation(encodeRequest(command));
         return { ...operation, read: (result) => decodeResult(operation.read(result)) as AddedJob };
       },
+      get: async (key, options) =>
+        await this.#get({ type: 'getKeyed', queue: name, key: checkText(key, 'key') }, options),
+      discard: async (key, options) =>
+        await this.#propose(
+          { type: 'discardKeyed', queue: name, key: checkText(key, 'key') },
+          options,
+        ),
       work: (handler, options = {}) => {
         checkFunction(handler, `the handler of ${name}`);
-        const handle = (text: string, run: JobRun): unknown =>
-          withChecked(name, schema, parseData(text), (data) => handler(data, run));
-        this.worker.add(workSettings(name, handle, options));
+        const work = { name, schema, handler: handler as WorkSettings['handler'] };
+        return this.#handle(workSettings(work, options as WorkOptions));
       },
     };
   }
 
-  async list(options: ListJobsOptions = {}): Promise<readonly JobDetails[]> {
+  #handle(settings: WorkSettings): JobHandler {
+    const queue = this.worker.add(settings);
+    const stop = async (options?: StopOptions): Promise<void> =>
+      await this.awaitStop(this.worker.remove(queue, drainOf(options)));
+    return { stop, [Symbol.asyncDispose]: () => stop() };
+  }
+
+  /** `testJobs` moves its clock meanwhile. */
+  protected awaitStop(stopping: Promise<void>): Promise<void> {
+    return stopping;
+  }
+
+  async get(id: string, options?: ReadOptions): Promise<FoundJob | undefined> {
+    return await this.#get({ type: 'get', id: checkId(id) }, options);
+  }
+
+  async #get(query: JobQuery, options: ReadOptions | undefined): Promise<FoundJob | undefined> {
+    const job = await this.#query<StoredJob | null>(query, options);
+    return job === null ? undefined : foundJob(job);
+  }
+
+  async list<State extends JobState | 'done' = JobState>(
+    options: ListJobsOptions<State> = {},
+  ): Promise<readonly JobDetails<unknown, State | JobState>[]> {
     checkKnownOptions('jobs.list', options, LIST_NAMES);
     const { queue, state, limit = DEFAULT_LIST_LIMIT, after, ...read } = options;
     if (queue !== undefined) checkName(queue);
-    if (!STATES.includes(state)) throw invalid("state must be 'waiting', 'running' or 'dead'");
-    const all: JobDetails[] = [];
+    if (!STATES.includes(state))
+      throw invalid("state must be 'waiting', 'running', 'dead' or 'done'");
+    const all: FoundJob[] = [];
     for (let left = wholeNumber(limit, 'limit'); ; left = limit - all.length) {
       const page = { limit: Math.min(left, JOB_LIMITS.batch), after: all.at(-1)?.cursor ?? after };
-      const { jobs, hasMore } = await this.#query<{ jobs: JobDetails<string>[]; hasMore: boolean }>(
+      const { jobs, hasMore } = await this.#query<{ jobs: StoredJob[]; hasMore: boolean }>(
         { type: 'list', queue, state, ...page },
         read,
       );
-      for (const job of jobs) all.push({ ...job, data: shownData(job.data) });
-      if (!hasMore || all.length >= limit) return all;
+      for (const job of jobs) all.push(foundJob(job));
+      if (!hasMore || all.length >= limit) return all as JobDetails<unknown, State>[];
     }
   }
 
@@ -146,19 +182,27 @@ export class ClientJobs implements Jobs {
     );
   }
 
-  async stop(options: { readonly drain?: Duration | undefined } = {}): Promise<void> {
-    checkKnownOptions('stop', options, STOP_NAMES);
-    const { drain } = options;
-    await this.worker.stop(drain === undefined ? undefined : durationOrZero(drain, 'drain'));
+  async stop(options?: StopOptions): Promise<void> {
+    await this.awaitStop(this.worker.stop(drainOf(options)));
   }
 
   #propose<T>(command: JobCommand, options: CallOptions | undefined): Promise<T> {
     knownOptions('call', options);
-    return resultOf(this.#host, command, (one) => this.#host.machine.propose(one, options));
+    return this.#resultOf(command, this.#host.machine.propose(encodeRequest(command), options));
   }
 
   #query<T>(query: JobQuery, options: ReadOptions | undefined): Promise<T> {
-    return resultOf(this.#host, query, ({ body }) => this.#host.machine.query(body, options));
+    return this.#resultOf(query, this.#host.machine.query(encodeRequest(query).body, options));
+  }
+
+  #resultOf<T>(
+    { type }: JobCommand | JobQuery,
+    call: Promise<{ payload: Uint8Array }>,
+  ): Promise<T> {
+    return call.then(
+      ({ payload }) => decodeResult(payload) as T,
+      (error: unknown) => explainLevel(this.#host, type, error),
+    );
   }
 
   /** Warns once if no disk keeps the jobs. */
@@ -179,11 +223,7 @@ function checkId(id: string): string {
   return id.slice(0, JOB_LIMITS.textChars);
 }
 
-/** Another client may have stored text that is not JSON, which must not hide the other jobs. */
-function shownData(text: string): unknown {
-  try {
-    return parseData(text);
-  } catch {
-    return text;
-  }
+function drainOf(options: StopOptions = {}): number | undefined {
+  checkKnownOptions('stop', options, STOP_NAMES);
+  return options.drain === undefined ? undefined : durationOrZero(options.drain, 'drain');
 }

@@ -1,28 +1,34 @@
 /** Validates the arguments of jobs at the caller, and fills in the defaults. */
 import { backoffMs, checkKnownOptions, HoldfastError, optionNames } from '../../base/index.ts';
-import { isPromise, messageOf, oneLine } from '../../base/index.ts';
-import { issuesText, valueIssues } from '../../base/standard-schema.ts';
-import type { StandardSchema, Validation } from '../../base/standard-schema.ts';
+import { oneLine } from '../../base/index.ts';
 import { JOB_LIMITS, QUEUE_NAME } from '../../registry/schema/index.ts';
-import type { AddJobCommand, JobPolicy, JobRule } from '../../registry/schema/index.ts';
+import type {
+  AddJobCommand,
+  AddKeyedCommand,
+  JobPolicy,
+  JobRule,
+} from '../../registry/schema/index.ts';
 import { bindContext, callGuarded } from '../../system/index.ts';
 import type { Duration } from '../api/common.ts';
-import type { CronOptions, JobOptions, JobRun, WorkOptions } from '../api/jobs.ts';
+import type { CronOptions, JobOptions, JobRun, KeepOptions, WorkOptions } from '../api/jobs.ts';
 import { checkSchedule } from '../schedules/schedules.ts';
 import { parseDuration, parseTtl } from '../values/arguments.ts';
-import { jsonText } from '../values/json-text.ts';
+import type { DataSchema } from './data.ts';
 
 /** How this process runs one queue or schedule. */
 export interface WorkSettings {
   readonly name: string;
-  /** Takes the job's data as JSON text. */
-  readonly handler: (data: string, run: JobRun) => unknown;
+  readonly schema: DataSchema;
+  readonly handler: (data: unknown, run: JobRun) => unknown;
   readonly onError: WorkOptions['onError'];
   /** Calls a function in the asynchronous context of the declaration. */
   readonly inContext: <T>(call: () => T) => T;
   readonly policy: JobPolicy;
   readonly concurrency: number;
   readonly timeoutMs: number;
+  /** Whether the user has set `timeout`, which then ends a run. */
+  readonly hasOwnTimeout: boolean;
+  readonly retryForMs: number;
   readonly drainMs: number;
   readonly retryDelayMs: (attempt: number, random: number) => number;
 }
@@ -31,6 +37,8 @@ const OF_RUNS = {
   concurrency: true,
   attempts: true,
   retryDelay: true,
+  retryFor: true,
+  keep: true,
   timeout: true,
   drain: true,
   lostRuns: true,
@@ -40,7 +48,9 @@ const OF_RUNS = {
 const WORK_NAMES = optionNames<WorkOptions>({ ...OF_RUNS, limit: true });
 const OF_RULES = { cron: true, timeZone: true, missed: true, overlap: true } as const;
 const CRON_NAMES = optionNames<CronOptions>({ ...OF_RUNS, ...OF_RULES });
-const JOB_NAMES = optionNames<JobOptions>({ key: true, delay: true, at: true, traceparent: true });
+const KEEP_NAMES = optionNames<KeepOptions>({ done: true, dead: true });
+const OF_KEYS = { key: true, replace: true, cron: true, timeZone: true } as const;
+const JOB_NAMES = optionNames<JobOptions>({ ...OF_KEYS, delay: true, at: true, traceparent: true });
 const RETRY = { firstMs: 1_000, maxMs: 3_600_000 };
 
 export function invalid(text: string): HoldfastError {
@@ -69,13 +79,14 @@ function count(value: number, what: string, max = Number.MAX_SAFE_INTEGER): numb
 }
 
 export function workSettings(
-  name: string,
-  handler: WorkSettings['handler'],
+  { name, schema, handler }: Pick<WorkSettings, 'name' | 'schema' | 'handler'>,
   options: WorkOptions,
   rule?: JobRule,
 ): WorkSettings {
   checkKnownOptions('work', options, WORK_NAMES);
-  const { concurrency = 10, limit, attempts = rule ? 3 : 10, lostRuns = 2, retryDelay } = options;
+  const { concurrency = 10, limit, lostRuns = 2, retryDelay, retryFor, keep = {} } = options;
+  const { attempts = retryFor === undefined ? (rule ? 3 : 10) : Number.MAX_SAFE_INTEGER } = options;
+  checkKnownOptions('keep', keep, KEEP_NAMES);
   const { timeout = rule ? '1h' : '15m', drain = '15s', lostDelay = '30s', onError } = options;
   if (onError !== undefined) checkFunction(onError, 'onError');
   const isFixed = retryDelay !== undefined && typeof retryDelay !== 'function';
@@ -84,6 +95,7 @@ export function workSettings(
     typeof retryDelay === 'function' ? durationOrZero(retryDelay(attempt), 'retryDelay') : fixedMs;
   return {
     name,
+    schema,
     handler,
     onError,
     inContext: bindContext(<T>(call: () => T): T => call()),
@@ -93,9 +105,13 @@ export function workSettings(
       lostRuns: count(lostRuns, 'lostRuns'),
       lostDelayMs: durationOrZero(lostDelay, 'lostDelay'),
       rule,
+      keepDoneMs: durationOrZero(keep.done ?? 0, 'keep.done') || undefined,
+      keepDeadMs: keep.dead === undefined ? undefined : durationOrZero(keep.dead, 'keep.dead'),
     },
     concurrency: count(concurrency, 'concurrency', JOB_LIMITS.batch),
     timeoutMs: parseDuration(timeout, 'timeout'),
+    hasOwnTimeout: options.timeout !== undefined,
+    retryForMs: retryFor === undefined ? Infinity : parseTtl(retryFor, 'retryFor'),
     drainMs: durationOrZero(drain, 'drain'),
     retryDelayMs: (attempt, random) =>
       callGuarded('`retryDelay` of a job', () => givenMs(attempt)) ??
@@ -118,64 +134,35 @@ export function cronSettings(
   }
   const rule = { ...checkSchedule({ cron, timeZone, missed }), overlap };
   const limit = overlap === 'allow' ? undefined : 1;
-  return workSettings(name, (_data, run) => handler(run), { ...options, limit }, rule);
+  const work = { name, schema: undefined, handler: (_: unknown, run: JobRun) => handler(run) };
+  return workSettings(work, { ...options, limit }, rule);
 }
 
-/** Builds the command for a new job. It does not apply the schema. */
-export function addCommand(queue: string, value: unknown, options: JobOptions): AddJobCommand {
+export function checkText(text: unknown, what: string): string {
+  if (typeof text === 'string' && text.length <= JOB_LIMITS.textChars) return text;
+  throw invalid(`${what} must be a string of at most ${JOB_LIMITS.textChars} characters`);
+}
+
+/** Builds the command for a new job, as yet without its data. */
+export function addCommand(queue: string, options: JobOptions): AddJobCommand | AddKeyedCommand {
   checkKnownOptions('add', options, JOB_NAMES);
-  const { key, delay, at, traceparent } = options;
-  for (const [what, text] of [
-    ['key', key],
-    ['traceparent', traceparent],
-  ]) {
-    if (text === undefined || (typeof text === 'string' && text.length <= JOB_LIMITS.textChars)) {
-      continue;
-    }
-    throw invalid(`${what} must be a string of at most ${JOB_LIMITS.textChars} characters`);
-  }
+  const { key, delay, at, replace = false, cron, timeZone } = options;
+  const traceparent = options.traceparent ?? undefined;
+  if (key !== undefined) checkText(key, 'key');
+  if (traceparent !== undefined) checkText(traceparent, 'traceparent');
   if (delay !== undefined && at !== undefined) throw invalid('a job takes delay or at, not both');
   const date = at?.getTime?.();
   if (at !== undefined && !(date! >= 0 && at.getUTCFullYear() <= 9999)) {
     throw invalid('`at` must be a valid Date of the years 1970 to 9999');
   }
-  const delayMs = delay === undefined ? undefined : durationOrZero(delay, 'delay');
-  return { type: 'add', queue, data: dataText(queue, value), key, delayMs, at: date, traceparent };
-}
-
-function dataText(queue: string, value: unknown): string {
-  let text: string;
-  try {
-    text = value === undefined ? '' : jsonText(value, true);
-  } catch (cause) {
-    const why = `the data of a job of ${queue} is not JSON: ${messageOf(cause)}`;
-    throw new HoldfastError('invalid-value', why, { cause });
-  }
-  if (text.length <= JOB_LIMITS.dataChars) return text;
-  const rule = `the limit is ${JOB_LIMITS.dataChars}. Store it elsewhere, and pass a reference`;
-  const why = `the data of a job of ${queue} has ${text.length} characters as JSON: ${rule}`;
-  throw new HoldfastError('too-large', why);
-}
-
-export function parseData(text: string): unknown {
-  return text === '' ? undefined : JSON.parse(text);
-}
-
-/** Passes the schema's output to `use`, at once unless the schema is asynchronous. */
-export function withChecked<Out, T>(
-  queue: string,
-  schema: StandardSchema<unknown, Out> | undefined,
-  value: unknown,
-  use: (output: Out) => T,
-): T | Promise<Awaited<T>> {
-  if (schema === undefined) return use(value as Out);
-  const checked = (outcome: Validation<Out>): T => {
-    if (outcome.issues === undefined) return use(outcome.value);
-    const issues = valueIssues(outcome.issues);
-    throw new HoldfastError('invalid-value', `a job of ${queue}: ${issuesText(issues)}`, {
-      issues,
-    });
-  };
-  const outcome = schema['~standard'].validate(value);
-  return isPromise(outcome) ? (outcome.then(checked) as Promise<Awaited<T>>) : checked(outcome);
+  const isPast = typeof delay === 'number' && delay < 0;
+  const delayMs = delay === undefined || isPast ? undefined : durationOrZero(delay, 'delay');
+  const job = { type: 'add', queue, data: '', key, delayMs, at: date, traceparent } as const;
+  if (typeof replace !== 'boolean') throw invalid('replace must be true or false');
+  if (cron === undefined && timeZone !== undefined) throw invalid('timeZone needs the option cron');
+  if (cron === undefined && !replace) return job;
+  if (key === undefined) throw invalid(`${replace ? 'replace' : 'cron'} needs a key for the job`);
+  const checked = cron === undefined ? cron : checkSchedule({ cron, timeZone: timeZone ?? 'UTC' });
+  const rule = checked && { cron: checked.cron, timeZone: checked.timeZone };
+  return { ...job, type: 'addKeyed', key, replace, rule };
 }

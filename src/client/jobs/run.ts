@@ -3,11 +3,18 @@ import { inspect } from 'node:util';
 import { HoldfastError, messageOf, oneLine, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import { callGuarded, checkOnRead } from '../../system/index.ts';
-import type { JobRun } from '../api/jobs.ts';
+import type { FailedRun, JobRun } from '../api/jobs.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { sharedController } from '../time/waiting.ts';
+import { quietText, shownData, withOutput } from './data.ts';
 import type { WorkSettings } from './options.ts';
+import { nextRunPhase, outcomeOf, type RunEvent, type RunPhase } from './run-phase.ts';
 import { traceRun } from './tracing.ts';
+
+/** How long a run lasts at most if the user has set no timeout. */
+const MAX_RUN_MS = 86_400_000;
+/** What a dead letter keeps of a stack. */
+const STACK = { frames: 10, chars: 2_000 };
 
 /** Thrown by the handler of a job, it makes the job a dead letter without further attempts. */
 export class PermanentError extends Error {
@@ -20,20 +27,30 @@ export interface RunOwner {
   /** The signal of the session that claimed the job. */
   readonly session: AbortSignal;
   readonly warn: (kind: string, text: string) => void;
-  readonly ended: (run: Run, end: EndedRun) => void;
+  /** A run that was abandoned may report a second end: a late success. */
+  readonly report: (end: EndedRun | 'overdue') => void;
 }
 
 export class Run {
   readonly call: JobRun;
   readonly owner: RunOwner;
+  readonly #claim: ClaimedJob;
+  readonly #startedAtMs: number;
+  #phase: RunPhase = 'running';
+  /** Why the signal has aborted. */
+  #reason: unknown;
   /** Created when the handler first reads `signal`, which many never do. */
   #controller: AbortController | undefined;
-  #aborted: { readonly reason: unknown; readonly isStop: boolean } | undefined;
-  #cancelTimer: (() => void) | undefined;
-  #hasEnded = false;
+  /** What the handler got, once the schema has accepted it. */
+  #given: { readonly data: unknown } | undefined;
+  /** Called at the end of the run: they cancel its timers, and resolve `ended`. */
+  readonly #atEnd: (() => void)[] = [];
 
-  constructor(owner: RunOwner, [id, token, attempt, due, , traceparent]: ClaimedJob) {
+  constructor(owner: RunOwner, claim: ClaimedJob) {
+    const [id, token, attempt, due, , traceparent, key] = claim;
     this.owner = owner;
+    this.#claim = claim;
+    this.#startedAtMs = owner.environment.now();
     const signal = (): AbortSignal => this.#signal();
     this.call = {
       id,
@@ -41,43 +58,92 @@ export class Run {
       attempt,
       due: new Date(due),
       traceparent: traceparent ?? undefined,
+      key: key ?? undefined,
       get signal(): AbortSignal {
         return signal();
       },
     };
   }
 
-  async start(data: string): Promise<void> {
-    const { environment, settings } = this.owner;
-    const { name, handler, timeoutMs, inContext } = settings;
-    this.#cancelTimer = environment.setTimer(timeoutMs, () => {
-      const text = `the job did not end within its timeout of ${timeoutMs} ms`;
-      this.abort(new HoldfastError('timeout', text));
-    });
-    try {
-      await inContext(() =>
-        traceRun({ queue: name, run: this.call }, () => handler(data, this.call)),
-      );
-      this.#end(undefined);
-    } catch (error) {
-      this.#end({ error });
-    }
+  get isOverdue(): boolean {
+    return this.#phase === 'overdue';
   }
 
-  /** Aborts the signal. A run that is aborted by a stop does not count as an attempt. */
-  abort(reason: unknown, isStop = false): void {
-    if (this.#aborted !== undefined || this.#hasEnded) return;
-    this.#aborted = { reason, isStop };
-    this.#cancelTimer?.();
-    const end = (): void => this.#end(undefined, true);
-    this.#cancelTimer = this.owner.environment.setTimer(STOP_STEP_MS.abortedJob, end);
-    this.owner.settings.inContext(() => this.#controller?.abort(reason));
+  /** Resolves once the end is reported. Read it before that. */
+  get ended(): Promise<void> {
+    return new Promise((resolve) => this.#atEnd.push(resolve));
+  }
+
+  async start(): Promise<void> {
+    const { name, schema, handler, timeoutMs, inContext } = this.owner.settings;
+    this.#after(timeoutMs, () => this.#timeOut());
+    const handle = (data: unknown): unknown => {
+      this.#given = { data };
+      return handler(data, this.call);
+    };
+    const run = (): unknown => withOutput(name, schema, this.#claim[4], handle);
+    let [result, hasThrown]: [unknown, boolean] = [undefined, false];
+    try {
+      result = await inContext(() => traceRun({ queue: name, run: this.call }, run));
+    } catch (error) {
+      [result, hasThrown] = [error, true];
+    }
+    inContext(() => this.#settle(result, hasThrown));
+  }
+
+  /** Aborts the signal, and ends the run when its handler does, or a moment later. */
+  abort(reason: unknown, event: 'abort' | 'stop' = 'abort'): void {
+    if (!this.#on(event)) return;
+    this.#after(STOP_STEP_MS.abortedJob, () =>
+      this.owner.settings.inContext(() => this.#abandon()),
+    );
+    this.#abortSignal(reason);
+  }
+
+  stopIn(delayMs: number): void {
+    const text = 'the process is stopping: end the handler. The job returns to its queue';
+    this.#after(delayMs, () => this.abort(new HoldfastError('stopped', text), 'stop'));
+  }
+
+  /** Returns whether the event has changed the phase. */
+  #on(event: RunEvent): boolean {
+    const before = this.#phase;
+    this.#phase = nextRunPhase(before, event);
+    return this.#phase !== before;
+  }
+
+  #after(delayMs: number, callback: () => void): void {
+    this.#atEnd.push(this.owner.environment.setTimer(delayMs, callback));
+  }
+
+  #timeOut(): void {
+    const { settings, warn, report } = this.owner;
+    const { name, timeoutMs, hasOwnTimeout } = settings;
+    const text = `the job did not end within its timeout of ${timeoutMs} ms`;
+    const error = new HoldfastError('timeout', text);
+    if (hasOwnTimeout) return this.abort(error);
+    if (!this.#on('overrun')) return;
+    this.#after(MAX_RUN_MS - timeoutMs, () => this.abort(error));
+    this.#after(STOP_STEP_MS.abortedJob, () => {
+      if (!this.isOverdue) return;
+      const fact = `job ${this.call.id} still runs after ${timeoutMs / 60_000} minutes`;
+      const effect =
+        'Its signal has aborted, and it is not repeated while it runs, for up to a day';
+      warn(`${name} overdue`, `${fact}. ${effect}. Set \`timeout\` to the time that it may take`);
+      report('overdue');
+    });
+    this.#abortSignal(error);
+  }
+
+  #abortSignal(reason: unknown): void {
+    this.#reason ??= reason;
+    this.owner.settings.inContext(() => this.#controller?.abort(this.#reason));
   }
 
   #signal(): AbortSignal {
     if (this.#controller !== undefined) return this.#controller.signal;
     this.#controller = sharedController();
-    if (this.#aborted !== undefined) this.#controller.abort(this.#aborted.reason);
+    if (this.#reason !== undefined) this.#controller.abort(this.#reason);
     // Reading the session's signal checks its deadline, even before timers have run after a pause.
     const { session } = this.owner;
     return checkOnRead(
@@ -86,41 +152,88 @@ export class Run {
     );
   }
 
-  #end(failure: { readonly error: unknown } | undefined, isStillRunning = false): void {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
-    this.#cancelTimer?.();
-    const { settings, ended } = this.owner;
-    const { id, token } = this.call;
-    const aborted = this.#aborted;
-    // A handler that ignores its signal runs until its process has ended, which takes a while.
-    if (aborted?.isStop) {
-      ended(this, [id, token, 'returned', isStillRunning ? settings.policy.lostDelayMs : 0]);
-    } else if (aborted === undefined && failure === undefined) ended(this, [id, token, 'done']);
-    else
-      ended(
-        this,
-        settings.inContext(() => this.#failed(aborted?.reason ?? failure?.error)),
-      );
+  /** @param result what the handler has returned or thrown */
+  #settle(result: unknown, hasThrown: boolean): void {
+    const knowsSignal = this.#controller !== undefined;
+    const outcome = outcomeOf(this.#phase, hasThrown, knowsSignal);
+    const error = this.isOverdue && !knowsSignal ? result : (this.#reason ?? result);
+    this.#on('settle');
+    if (outcome === 'done') this.#end(this.#done(result));
+    else if (outcome === 'failed') this.#end(this.#failed(error, 0));
+    else if (outcome === 'returned') this.#end([this.call.id, this.call.token, 'returned', 0]);
   }
 
-  #failed(error: unknown): EndedRun {
+  /** The handler may run until its process has ended, so only the user's timeout repeats it soon. */
+  #abandon(): void {
+    const { session, settings } = this.owner;
+    const { lostDelayMs } = settings.policy;
+    const isStop = this.#phase === 'stopping';
+    this.#on('abandon');
+    if (isStop) this.#end([this.call.id, this.call.token, 'returned', lostDelayMs]);
+    else this.#end(this.#failed(this.#reason, session.aborted ? lostDelayMs : 0));
+  }
+
+  #end(end: EndedRun): void {
+    for (const callback of this.#atEnd.splice(0)) callback();
+    this.owner.report(end);
+  }
+
+  #done(result: unknown): EndedRun {
+    const { settings, warn } = this.owner;
+    const { id, token } = this.call;
+    if (settings.policy.keepDoneMs === undefined) return [id, token, 'done'];
+    const text = quietText(result);
+    const isKept = text !== undefined && text.length <= JOB_LIMITS.resultChars;
+    if (!isKept) {
+      const rule = `JSON of at most ${JOB_LIMITS.resultChars} characters`;
+      warn(`${settings.name} result`, `job ${id} is done, but only ${rule} is kept as a result`);
+    }
+    return [id, token, 'done', 0, '', isKept ? text : ''];
+  }
+
+  #failed(error: unknown, minDelayMs: number): EndedRun {
     const { environment, settings, warn } = this.owner;
     const { id, token, attempt } = this.call;
     const text = oneLine(reasonOf(error), JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
-    const isLast = error instanceof PermanentError || attempt >= settings.policy.attempts;
+    // The first failure has no time yet, and begins the period of `retryFor`.
+    const failingMs = (this.#claim[7] ?? -Infinity) + environment.now() - this.#startedAtMs;
+    const isUsedUp = attempt >= settings.policy.attempts || failingMs >= settings.retryForMs;
+    const isLast = error instanceof PermanentError || isUsedUp;
     const { onError } = settings;
-    if (onError !== undefined) callGuarded('`onError` of a job', () => onError(error, this.call));
-    else {
-      const next = isLast ? 'will not be retried (see `holdfast jobs`)' : 'will be retried';
-      warn(
-        `${settings.name} ${next}`,
-        `job ${id} failed in attempt ${attempt}, and ${next}: ${text}`,
-      );
+    if (onError !== undefined) {
+      callGuarded('`onError` of a job', () => onError(error, this.#failedRun(isLast)));
+    } else {
+      const next = isLast ? 'will not be retried' : 'will be retried';
+      const more = isLast ? ` (see \`holdfast jobs show ${id}\`)` : '';
+      const fact = `job ${id} failed in attempt ${attempt}, and ${next}${more}`;
+      warn(`${settings.name} ${next}`, `${fact}: ${text}`);
     }
-    if (isLast) return [id, token, 'dead', 0, text];
-    return [id, token, 'failed', settings.retryDelayMs(attempt, environment.random()), text];
+    if (!isLast) {
+      const delayMs = settings.retryDelayMs(attempt, environment.random());
+      return [id, token, 'failed', Math.max(delayMs, minDelayMs), text];
+    }
+    const stack = error === this.#reason ? undefined : stackOf(error);
+    return stack ? [id, token, 'dead', 0, text, stack] : [id, token, 'dead', 0, text];
   }
+
+  /** Its `signal` is not the getter, whose use would count as the handler's. */
+  #failedRun(isLast: boolean): FailedRun {
+    const { id, token, attempt, due, traceparent, key } = this.call;
+    const unread =
+      this.#reason === undefined ? new AbortController().signal : AbortSignal.abort(this.#reason);
+    const signal = this.#controller?.signal ?? unread;
+    const { data } = this.#given ?? { data: shownData(this.#claim[4]) };
+    return { id, token, attempt, due, traceparent, key, signal, data, isLast };
+  }
+}
+
+/** Returns the first line of an error's stack, and its first frames. */
+function stackOf(error: unknown): string | undefined {
+  const stack = callGuarded("reading a job's error", () => (error as Error | undefined)?.stack);
+  if (typeof stack !== 'string') return undefined;
+  const [heading = '', ...lines] = stack.split('\n');
+  const frames = lines.filter((line) => /^\s+at /.test(line)).slice(0, STACK.frames);
+  return [heading.slice(0, JOB_LIMITS.textChars), ...frames].join('\n').slice(0, STACK.chars);
 }
 
 /** Many errors have their reason elsewhere, such as those of `fetch` and of a failed connect. */

@@ -1,9 +1,11 @@
 /** A worker's view of one queue: whether it is declared, and when to ask the cluster for jobs. */
 import { shownRejection } from '../../base/index.ts';
 import { QUEUE_PREFIX, type JobClaims, type WantedJobs } from '../../registry/schema/index.ts';
+import { onAbort } from '../../system/index.ts';
 import { nextRun } from '../schedules/schedules.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
 import type { WorkSettings } from './options.ts';
+import type { Run } from './run.ts';
 
 /** An event wakes one worker at once, and the others after this time, in case that one is stuck. */
 const SECOND_CALL_MS = 1_000;
@@ -14,7 +16,7 @@ const MAX_WAIT_MS = 600_000;
 
 export class WorkedQueue {
   readonly settings: WorkSettings;
-  running = 0;
+  readonly runs: Set<Run> = new Set();
   /** Resolves at the cluster's first response. */
   readonly registered: Promise<void>;
   #onRegistered!: () => void;
@@ -22,8 +24,8 @@ export class WorkedQueue {
   readonly #onDue: () => void;
   #isDue = true;
   #plan: WantedJobs['plan'];
-  /** The session in which the queue is declared and watched. */
-  #session: WorkerSession | undefined;
+  /** Where the queue is declared and watched. A lower level may have ignored some options. */
+  #declared: { session: WorkerSession; level: number; watching: AbortController } | undefined;
   #cancelTimer: (() => void) | undefined;
   #cancelSecondCall: (() => void) | undefined;
 
@@ -47,27 +49,35 @@ export class WorkedQueue {
   /** Returns the request for the next command, if there is a reason to ask. */
   request(session: WorkerSession): WantedJobs | undefined {
     const { name: queue, concurrency, policy } = this.settings;
-    const count = concurrency - this.running;
+    if (!this.#isDue) return undefined;
+    const count = concurrency - this.runs.size;
+    const ids = Array.from(this.runs).flatMap((run) => (run.isOverdue ? run.call.id : []));
+    const overdue = ids.length > 0 ? ids : undefined;
     // A schedule also asks while it is busy, because its dates fire then.
-    if (!this.#isDue || (count === 0 && policy.rule === undefined)) return undefined;
-    const declared = this.#session === session ? undefined : policy;
-    return { queue, count, policy: declared, plan: this.#plan };
+    if (count === 0 && !policy.rule && !overdue) return undefined;
+    const isDeclared =
+      this.#declared?.session === session && this.#declared.level === this.#host.level();
+    return { queue, count, policy: isDeclared ? undefined : policy, plan: this.#plan, overdue };
   }
 
   /** Call it when the request is sent. */
   asked(): void {
     this.#isDue = false;
-    this.cancelTimers();
+    this.#cancelTimers();
   }
 
-  /** Prepares the next request. Throws if the queue was denied, or its rule has no date here. */
-  received(claims: JobClaims, session: WorkerSession, revision: number): void {
+  /**
+   * Prepares the next request. Throws if the queue was denied, or its rule has no date here.
+   * @param level that which the client knew when it sent the request
+   */
+  received(claims: JobClaims, session: WorkerSession, revision: number, level: number): void {
     const { error, dateRequest, nextInMs } = claims;
     this.#onRegistered();
     this.#plan = undefined;
     this.#wakeIn(RETRY_MS);
     if (error !== undefined) throw new Error(shownRejection(error.message));
-    if (this.#session !== session) void this.#watch(session, revision + 1);
+    if (this.#declared?.session !== session) void this.#watch(session, revision + 1);
+    if (this.#declared !== undefined) this.#declared.level = level;
     if (dateRequest !== undefined) {
       const { serial, cron, timeZone, after } = dateRequest;
       this.#plan = [serial, nextRun(cron, timeZone, after)];
@@ -75,7 +85,12 @@ export class WorkedQueue {
     this.#wakeIn(this.#plan === undefined ? nextInMs : 0);
   }
 
-  cancelTimers(): void {
+  close(): void {
+    this.#cancelTimers();
+    this.#declared?.watching.abort();
+  }
+
+  #cancelTimers(): void {
     this.#wakeIn(null);
     this.#cancelSecondCall?.();
     this.#cancelSecondCall = undefined;
@@ -94,8 +109,10 @@ export class WorkedQueue {
   }
 
   async #watch(session: WorkerSession, from: number): Promise<void> {
-    this.#session = session;
-    const { id, signal } = session;
+    const watching = new AbortController();
+    this.#declared = { session, level: 0, watching };
+    const [{ id }, { signal }] = [session, watching];
+    const ignoreAbort = onAbort(session.signal, () => watching.abort());
     const { environment } = this.#host;
     try {
       for await (const { event } of this.#host.watch(
@@ -109,8 +126,9 @@ export class WorkedQueue {
     } catch {
       // The next request opens a new watch, and finds the jobs whose events were missed.
     }
+    ignoreAbort();
     if (signal.aborted) return;
-    this.#session = undefined;
+    this.#declared = undefined;
     this.#cancelSecondCall ??= environment.setTimer(SECOND_CALL_MS, this.#wake);
   }
 }

@@ -7,11 +7,11 @@
  * In `left` the cluster knows that the worker claims no more. A new session must say so again.
  */
 import { unreachable, type HoldfastError } from '../../base/index.ts';
-import type { EndedRun, SyncJobsCommand } from '../../registry/schema/index.ts';
+import { JOB_LIMITS, type EndedRun, type SyncJobsCommand } from '../../registry/schema/index.ts';
 import type { WantedJobs, WorkerIdentity } from '../../registry/schema/index.ts';
 import { isHeldBack } from '../link/errors.ts';
 
-/** The most results in one command, so that their errors fit into it. */
+/** The most results in one command. Their texts together are no longer than a job's data. */
 const MAX_ENDED = 250;
 
 export interface WorkerState {
@@ -71,6 +71,8 @@ export interface Agenda {
   readonly ended: readonly EndedRun[];
   /** The requests of the queues that have a reason to ask. */
   readonly wants: readonly WantedJobs[];
+  /** The queues that have neither a handler nor a run any more. */
+  readonly leaves: readonly string[];
   /** Returns the tokens of the runs that have not ended. */
   readonly tokens: () => readonly number[];
 }
@@ -78,13 +80,19 @@ export interface Agenda {
 /** Returns undefined if there is nothing to send. */
 export function nextCommand(state: WorkerState, agenda: Agenda): SyncJobsCommand | undefined {
   const { phase, isInDoubt, isRejected } = state;
-  const ended = agenda.ended.slice(0, MAX_ENDED);
+  let chars = 0;
+  const fits = (end: EndedRun): boolean =>
+    (chars += (end[4]?.length ?? 0) + (end[5]?.length ?? 0)) <= JOB_LIMITS.dataChars;
+  const ended = agenda.ended.slice(0, MAX_ENDED).filter(fits);
+  // The cluster would take back the runs whose ends it has not learned.
+  const mayLeave = agenda.leaves.length > 0 && ended.length === agenda.ended.length;
+  const leaves = mayLeave ? agenda.leaves : undefined;
   const asked = phase !== 'running' || (isRejected && ended.length > 0) ? [] : agenda.wants;
   const wants = state.isHeldBack ? asked.map((want) => ({ ...want, count: 0 })) : asked;
   const isLeaving = phase === 'draining' || undefined;
-  if (wants.length + ended.length === 0 && !isLeaving && !isInDoubt) return undefined;
+  if (wants.length + ended.length === 0 && !isLeaving && !leaves && !isInDoubt) return undefined;
   const holds = isInDoubt ? [...agenda.tokens(), ...agenda.ended.map((end) => end[1])] : undefined;
   const isKnown = wants.length > 0 && wants.every(({ policy }) => policy === undefined);
   const worker = isKnown ? undefined : agenda.worker;
-  return { type: 'sync', worker, ended, wants, holds, isLeaving };
+  return { type: 'sync', worker, ended, wants, holds, isLeaving, leaves };
 }

@@ -6,10 +6,10 @@ import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/in
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
-import { decodeResult, explainLevel, sendAtLevel } from './host.ts';
+import { decodeResult, encodeRequest, explainLevel } from './host.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
 import { invalid, type WorkSettings } from './options.ts';
-import { Run } from './run.ts';
+import { Run, type RunOwner } from './run.ts';
 import { WorkedQueue } from './worked-queue.ts';
 import { FIRST_STATE, nextCommand, nextState, type WorkerEvent } from './worker-phase.ts';
 
@@ -36,7 +36,8 @@ export class JobWorker {
   /** The results that the cluster has not recorded yet. */
   readonly #ended: EndedRun[] = [];
   readonly #warnedAtMs = new Map<string, number>();
-  readonly #cancelAborts: (() => void)[] = [];
+  /** The names that have lost their handler, each with a callback for when the cluster knows. */
+  readonly #leaving = new Map<string, (() => void)[]>();
   readonly #closed = sharedController();
   #session: WorkerSession | undefined;
   #since = Infinity;
@@ -44,7 +45,6 @@ export class JobWorker {
   #pumping: Promise<void> | undefined;
   #cancelPump: (() => void) | undefined;
   #drained: Promise<void> | undefined;
-  #onNoRuns: (() => void) | undefined;
 
   constructor(host: JobsHost) {
     this.#host = host;
@@ -53,8 +53,9 @@ export class JobWorker {
 
   /** The longest time for which `stop` lets a run go on; undefined without any handler. */
   get drainMs(): number | undefined {
-    const all = Array.from(this.#queues.values(), ({ settings }) => settings.drainMs);
-    return all.length === 0 ? undefined : Math.max(...all);
+    const owners = [...this.#queues.values(), ...Array.from(this.#runs, ({ owner }) => owner)];
+    const all = new Set(owners.map(({ settings }) => settings.drainMs));
+    return all.size === 0 ? undefined : Math.max(...all);
   }
 
   get isRunning(): boolean {
@@ -73,7 +74,7 @@ export class JobWorker {
     this.#state = nextState(this.#state, event);
   }
 
-  add(settings: WorkSettings): void {
+  add(settings: WorkSettings): WorkedQueue {
     const { name } = settings;
     if (this.#isStopping)
       throw new HoldfastError(
@@ -82,8 +83,34 @@ export class JobWorker {
       );
     if (this.#queues.has(name))
       throw invalid(`${name} already has a handler in this process: register only one`);
-    this.#queues.set(name, new WorkedQueue(this.#host, settings, this.#pump));
+    const queue = new WorkedQueue(this.#host, settings, this.#pump);
+    this.#queues.set(name, queue);
+    this.#hasLeft(name);
     this.#pump();
+    return queue;
+  }
+
+  /** Stops one queue as `stop` does all. */
+  async remove(queue: WorkedQueue, drainMs: number | undefined): Promise<void> {
+    const { name } = queue.settings;
+    if (this.#queues.get(name) === queue) {
+      this.#queues.delete(name);
+      this.#leaving.set(name, []);
+      queue.close();
+    }
+    this.abortIn(drainMs, queue.runs);
+    await Promise.all(Array.from(queue.runs, ({ ended }) => ended));
+    const waiting = this.#leaving.get(name);
+    if (waiting === undefined || this.#isStopping) return;
+    const { environment, requestTimeoutMs } = this.#host;
+    this.#pump();
+    const left = new Promise<void>((resolve) => waiting.push(resolve));
+    await settledWithin(left, requestTimeoutMs, environment);
+  }
+
+  #hasLeft(name: string): void {
+    for (const resolve of this.#leaving.get(name) ?? []) resolve();
+    this.#leaving.delete(name);
   }
 
   /** Waits, for a bounded time, until the cluster knows of a queue that has a handler here. */
@@ -103,27 +130,21 @@ export class JobWorker {
   }
 
   /** Aborts the present runs for a stop, by default each after the `drain` of its queue. */
-  abortIn(delayMs: number | undefined): void {
-    for (const run of this.#runs) {
-      const text = 'the process is stopping: end the handler. The job returns to its queue';
-      const abort = (): void => run.abort(new HoldfastError('stopped', text), true);
-      const ms = delayMs ?? run.owner.settings.drainMs;
-      this.#cancelAborts.push(this.#host.environment.setTimer(ms, abort));
-    }
+  abortIn(delayMs: number | undefined, runs: Iterable<Run> = this.#runs): void {
+    for (const run of runs) run.stopIn(delayMs ?? run.owner.settings.drainMs);
   }
 
   async #drain(): Promise<void> {
     const { environment, requestTimeoutMs } = this.#host;
-    await (this.isRunning ? new Promise<void>((resolve) => (this.#onNoRuns = resolve)) : undefined);
+    await Promise.all(Array.from(this.#runs, ({ ended }) => ended));
     const waitMs = this.#ended.length > 0 ? requestTimeoutMs : CLOSE_MS;
     if (this.#session !== undefined) {
       await settledWithin(this.#pumping ?? Promise.resolve(), waitMs, environment);
     }
     this.#on({ type: 'close' });
     this.#closed.abort();
-    for (const cancel of this.#cancelAborts) cancel();
     this.#cancelPump?.();
-    for (const queue of this.#queues.values()) queue.cancelTimers();
+    for (const queue of this.#queues.values()) queue.close();
     if (this.#ended.some(([, , outcome]) => outcome === 'done')) {
       const text = 'this process stops before the cluster has confirmed that some jobs are done';
       this.#warn('stop', `${text}, so they may run again: handlers must be idempotent`);
@@ -181,9 +202,14 @@ export class JobWorker {
       worker: { label, node: this.node, since: this.#since },
       ended: this.#ended,
       wants: Array.from(this.#queues.values()).flatMap((queue) => queue.request(session) ?? []),
+      leaves: Array.from(this.#leaving.keys()).filter((name) => !this.#hasRunOf(name)),
       tokens: () => Array.from(this.#runs, ({ call }) => call.token),
     });
     return command && this.#sync(session, command);
+  }
+
+  #hasRunOf(name: string): boolean {
+    return Array.from(this.#runs).some(({ owner }) => owner.settings.name === name);
   }
 
   async #openSession(): Promise<void> {
@@ -200,55 +226,59 @@ export class JobWorker {
   }
 
   async #sync(session: WorkerSession, command: SyncJobsCommand): Promise<void> {
-    for (const { queue } of command.wants) this.#queues.get(queue)!.asked();
-    const options = { session: session.id, signal: session.signal };
-    const { payload, revision } = await sendAtLevel(this.#host, command, (one) =>
-      this.#host.machine.propose(one, options),
-    ).catch((error: unknown) => {
-      this.#on({ type: 'failed', error: error as HoldfastError });
-      return explainLevel(this.#host, error);
-    });
+    const queues = command.wants.map(({ queue }) => this.#queues.get(queue)!);
+    for (const queue of queues) queue.asked();
+    const level = this.#host.level();
+    const { payload, revision } = await this.#host.machine
+      .propose(encodeRequest(command), { session: session.id, signal: session.signal })
+      .catch((error: unknown) => {
+        this.#on({ type: 'failed', error: error as HoldfastError });
+        return explainLevel(this.#host, 'sync', error);
+      });
+    for (const name of command.leaves ?? []) this.#hasLeft(name);
     this.#ended.splice(0, command.ended.length);
     const retry = this.#state.isHeldBack && { nextInMs: HOLD_POLL_MS };
     this.#on({ type: 'applied', command });
     for (const [i, claims] of (decodeResult(payload) as JobClaims[]).entries()) {
-      const queue = this.#queues.get(command.wants[i]!.queue)!;
+      const queue = queues[i]!;
       const { name } = queue.settings;
+      const isWanted = (): boolean => !this.#isStopping && this.#queues.get(name) === queue;
       try {
-        if (!this.#isStopping) queue.received({ ...claims, ...retry }, session, revision);
+        if (isWanted()) queue.received({ ...claims, ...retry }, session, revision, level);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
         this.#warn(`wait ${name}`, `${text}. The worker retries automatically`);
       }
-      for (const claim of claims.runs) this.#start(queue, session, claim);
+      for (const claim of claims.runs) {
+        if (isWanted() && !session.signal.aborted) this.#start(queue, session, claim);
+        else this.#ended.push([claim[0], claim[1], 'returned']);
+      }
     }
   }
 
   #start(queue: WorkedQueue, { signal }: WorkerSession, claim: ClaimedJob): void {
-    if (this.#isStopping || signal.aborted) {
-      this.#ended.push([claim[0], claim[1], 'returned']);
-      return;
-    }
-    const { environment } = this.#host;
-    const { settings } = queue;
-    const ended = (run: Run, end: EndedRun): void => this.#runEnded(queue, run, end);
-    const run = new Run({ environment, settings, session: signal, warn: this.#warn, ended }, claim);
+    const owner: RunOwner = {
+      environment: this.#host.environment,
+      settings: queue.settings,
+      session: signal,
+      warn: this.#warn,
+      report: (end) => this.#report(queue, run, end),
+    };
+    const run = new Run(owner, claim);
     this.#runs.add(run);
-    queue.running += 1;
-    void run.start(claim[4]);
+    queue.runs.add(run);
+    void run.start();
   }
 
-  #runEnded(queue: WorkedQueue, run: Run, end: EndedRun): void {
-    this.#runs.delete(run);
-    this.#ended.push(end);
-    queue.running -= 1;
+  #report(queue: WorkedQueue, run: Run, end: EndedRun | 'overdue'): void {
     queue.markDue();
+    if (end === 'overdue') return this.#pump();
+    this.#runs.delete(run);
+    queue.runs.delete(run);
+    this.#ended.push(end);
     // While others run, wait for a moment, so that those that end together share a command.
     if (this.isRunning) this.#cancelPump ??= this.#host.environment.setTimer(0, this.#pump);
-    else {
-      this.#pump();
-      this.#onNoRuns?.();
-    }
+    else this.#pump();
   }
 
   readonly #warn = (kind: string, text: string): void => {

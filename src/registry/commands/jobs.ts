@@ -3,7 +3,7 @@ import { supports } from '../../base/index.ts';
 import { authorize } from '../authorization/authorize.ts';
 import { named } from '../authorization/permissions.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import type { HostedJobs, JobsCall, QueuePermission } from '../hosted-jobs.ts';
+import type { HostedJobs, JobsCall, QueuePermission, QueueUse } from '../hosted-jobs.ts';
 import { RejectedCall } from '../hosted-machines.ts';
 import { JOBS_SHARE, MACHINES_SHARE } from '../memory-budget.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
@@ -20,7 +20,20 @@ export function jobsNamed(state: RegistryState, name: ByteString): HostedJobs | 
 
 export function queuePermission({ rights }: RegistryState, login: number): QueuePermission {
   if (rights.isOpen || login === NODE) return () => undefined;
-  return (verb, queue) => authorize(rights, login, [named('queues', verb, queue)]);
+  return (verb, queue) => {
+    const user = queue === undefined ? rights.userOf(login) : undefined;
+    const hasAny = user !== undefined && rights.accessOf(user).rangesOf('queues', verb).length > 0;
+    return hasAny ? undefined : authorize(rights, login, [named('queues', verb, queue ?? '*')]);
+  };
+}
+
+function maxJobBytes({ budget, limits }: RegistryState): number {
+  const { heapBytes = Infinity, totalBytes = Infinity } = budget.limit ?? {};
+  return Math.min(JOBS_SHARE * Math.min(heapBytes, totalBytes), limits.maxMachineBytes);
+}
+
+export function queueUse(state: RegistryState): readonly QueueUse[] {
+  return state.machines.jobs?.use(maxJobBytes(state), state.budget.freeBytes(MACHINES_SHARE)) ?? [];
 }
 
 export function jobsCall(
@@ -28,13 +41,14 @@ export function jobsCall(
   open: { readonly events: MachineEventBuffer },
 ): JobsCall {
   const { budget, limits } = state;
-  const { heapBytes = Infinity, totalBytes = Infinity } = budget.limit ?? {};
+  const maxBytes = maxJobBytes(state);
   return {
     level: state.level,
     date: state.date,
     session,
     isTrusted: state.rights.isOpen || login === NODE,
-    maxBytes: Math.min(JOBS_SHARE * Math.min(heapBytes, totalBytes), limits.maxMachineBytes),
+    maxBytes,
+    limit: maxBytes === limits.maxMachineBytes ? 'maxMachineBytes' : 'maxStateBytes',
     fits: (bytes) => bytes <= budget.freeBytes(MACHINES_SHARE),
     maxResultBytes: () => budget.maxResultBytes,
     denial: queuePermission(state, login),

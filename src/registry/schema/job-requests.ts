@@ -11,21 +11,30 @@ type Field<T> = T extends readonly (infer Item extends object)[] ? [Feature, [Ta
   : keyof Table<T> extends never ? Feature : [Feature, Table<T>];
 export type FieldTable = { [name: string]: Feature | [Feature, FieldTable | [FieldTable]] };
 
-/** The feature of `type` is that of the request itself. */
+/**
+ * The feature of `type` is that of the request itself. Level 5 ignores a later field, so only
+ * `sync` has such fields, and works without them.
+ */
 // oxfmt-ignore
 export const JOB_REQUESTS: { readonly [One in JobRequest as One['type']]: Table<One> } = {
   add: {
     type: 'jobs', queue: 'jobs', data: 'jobs', key: 'jobs', delayMs: 'jobs', at: 'jobs',
     traceparent: 'jobs',
   },
+  addKeyed: {
+    type: 'jobHandles', queue: 'jobs', data: 'jobs', key: 'jobs', delayMs: 'jobs', at: 'jobs',
+    traceparent: 'jobs', replace: 'jobHandles',
+    rule: ['jobHandles', { cron: 'jobs', timeZone: 'jobs' }],
+  },
   sync: {
-    type: 'jobs', holds: 'jobs', isLeaving: 'jobs',
+    type: 'jobs', holds: 'jobs', isLeaving: 'jobs', leaves: 'jobHandles',
     worker: ['jobs', { label: 'jobs', node: 'jobs', since: 'jobs' }],
-    ended: ['jobs', [{ 0: 'jobs', 1: 'jobs', 2: 'jobs', 3: 'jobs', 4: 'jobs' }]],
+    ended: ['jobs', [{ 0: 'jobs', 1: 'jobs', 2: 'jobs', 3: 'jobs', 4: 'jobs', 5: 'jobRetention' }]],
     wants: ['jobs', [{
-      queue: 'jobs', count: 'jobs', plan: ['jobs', { 0: 'jobs', 1: 'jobs' }],
+      queue: 'jobs', count: 'jobs', plan: ['jobs', { 0: 'jobs', 1: 'jobs' }], overdue: 'jobHandles',
       policy: ['jobs', {
         limit: 'jobs', attempts: 'jobs', lostRuns: 'jobs', lostDelayMs: 'jobs',
+        keepDoneMs: 'jobRetention', keepDeadMs: 'jobRetention',
         rule: ['jobs', { cron: 'jobs', timeZone: 'jobs', missed: 'jobs', overlap: 'jobs' }],
       }],
     }]],
@@ -33,8 +42,11 @@ export const JOB_REQUESTS: { readonly [One in JobRequest as One['type']]: Table<
   sweep: { type: 'jobs', missing: 'jobs', needed: 'jobs' },
   retry: { type: 'jobs', id: 'jobs' },
   discard: { type: 'jobs', id: 'jobs' },
+  discardKeyed: { type: 'jobHandles', queue: 'jobs', key: 'jobs' },
   runNow: { type: 'jobs', queue: 'jobs' },
   queues: { type: 'jobs' },
+  get: { type: 'jobHandles', id: 'jobs' },
+  getKeyed: { type: 'jobHandles', queue: 'jobs', key: 'jobs' },
   list: { type: 'jobs', queue: 'jobs', state: 'jobs', after: 'jobs', limit: 'jobs' },
 };
 

@@ -23,6 +23,8 @@ export const JOB_LIMITS = {
   dataChars: 262_144,
   /** The length of a key, a worker's label, a `traceparent`, an error, or a part of a rule. */
   textChars: 500,
+  /** The length of a kept result as JSON. */
+  resultChars: 65_536,
   queues: 1_000,
   /** The most jobs that one command claims from a queue, or that one query lists. */
   batch: 1_000,
@@ -30,6 +32,9 @@ export const JOB_LIMITS = {
 
 export type JobState = 'waiting' | 'running' | 'dead';
 export type JobOverlap = 'skip' | 'wait' | 'allow';
+
+/** When a job with a key repeats. */
+export type RepeatRule = Pick<ScheduleRule, 'cron' | 'timeZone'>;
 
 export interface JobRule extends Omit<ScheduleRule, 'overlap'> {
   readonly missed: MissedRuns;
@@ -43,6 +48,8 @@ export interface JobPolicy {
   readonly lostRuns: number;
   readonly lostDelayMs: number;
   readonly rule?: JobRule | undefined;
+  readonly keepDoneMs?: number | undefined;
+  readonly keepDeadMs?: number | undefined;
 }
 
 export interface AddJobCommand {
@@ -56,6 +63,14 @@ export interface AddJobCommand {
   readonly traceparent?: string | undefined;
 }
 
+/** It has a type of its own, since level 5 would ignore further fields of `add`. */
+export interface AddKeyedCommand extends Omit<AddJobCommand, 'type'> {
+  readonly type: 'addKeyed';
+  readonly key: string;
+  readonly replace?: boolean | undefined;
+  readonly rule?: RepeatRule | undefined;
+}
+
 /** The end of a run. `failed` leads to a retry, `dead` to none, and `returned` is no attempt. */
 export type EndedRun = readonly [
   id: string,
@@ -63,6 +78,8 @@ export type EndedRun = readonly [
   outcome: 'done' | 'failed' | 'dead' | 'returned',
   delayMs?: number,
   error?: string,
+  /** With `done` the JSON of a result to keep, or empty for none. With `dead` the stack. */
+  detail?: string,
 ];
 
 export interface WantedJobs {
@@ -72,6 +89,8 @@ export interface WantedJobs {
   readonly policy?: JobPolicy | undefined;
   /** The response to a `DateRequest`. */
   readonly plan?: readonly [serial: number, due: number] | undefined;
+  /** The ids of the runs that have outlasted their default timeout. */
+  readonly overdue?: readonly string[] | undefined;
 }
 
 export interface WorkerIdentity {
@@ -91,11 +110,15 @@ export interface SyncJobsCommand {
   /** After a failed command: the tokens of the worker's runs. It does not know of any others. */
   readonly holds?: readonly number[] | undefined;
   readonly isLeaving?: boolean | undefined;
+  /** The queues for which the worker no longer has a handler. */
+  readonly leaves?: readonly string[] | undefined;
 }
 
 export type JobCommand =
   | AddJobCommand
+  | AddKeyedCommand
   | SyncJobsCommand
+  | { readonly type: 'discardKeyed'; readonly queue: string; readonly key: string }
   | { readonly type: 'retry' | 'discard'; readonly id: string }
   | { readonly type: 'runNow'; readonly queue: string };
 
@@ -106,6 +129,9 @@ export type ClaimedJob = readonly [
   due: number,
   data: string,
   traceparent: string | null,
+  key?: string | null,
+  /** The time since its first failure. */
+  failingMs?: number | null,
 ];
 
 /** Asks a worker for the first date of a rule after `after`: `apply` has no time zone data. */
@@ -125,10 +151,12 @@ export interface JobClaims {
 
 export type JobQuery =
   | { readonly type: 'queues' }
+  | { readonly type: 'get'; readonly id: string }
+  | { readonly type: 'getKeyed'; readonly queue: string; readonly key: string }
   | {
       readonly type: 'list';
       readonly queue?: string | undefined;
-      readonly state?: JobState | undefined;
+      readonly state?: JobState | 'done' | undefined;
       readonly after?: string | undefined;
       readonly limit: number;
     };
@@ -144,23 +172,37 @@ export interface VoterView {
 /** Only the leader sends `sweep`. */
 export type JobRequest = JobCommand | JobQuery | ({ readonly type: 'sweep' } & VoterView);
 
-/** A job, as `list` returns it. Dates are in ms since 1970. */
-export interface JobDetails<Data = unknown> {
+/** A job, as `list` and `get` return it. Dates are in ms since 1970. */
+export interface JobDetails<Data = unknown, State extends JobState | 'done' = JobState> {
   readonly id: string;
   readonly queue: string;
-  readonly state: JobState;
+  readonly state: State;
   readonly data: Data;
   readonly key?: string | undefined;
   /** The number of attempts that have begun. */
   readonly attempt: number;
-  /** When a waiting job may run, when a running one was due, or when a dead one failed. */
+  /** When a waiting job may run, when a running one was due, or when any other one ended. */
   readonly due: number;
   /** The process that runs it. */
   readonly worker?: string | undefined;
   /** Why its last attempt failed. */
   readonly error?: string | undefined;
+  /** The top of that error's stack, if it is a dead letter. */
+  readonly stack?: string | undefined;
+  /** What its handler returned, if it is done. */
+  readonly result?: unknown;
+  /** The rule by which it repeats. */
+  readonly rule?: RepeatRule | undefined;
+  /** It still runs, although its default timeout has passed. */
+  readonly isOverdue?: boolean | undefined;
   /** Pass this as `after` to continue the list after this job. */
   readonly cursor: string;
+}
+
+/** A job in a response. With `isUnplanned` its date is the first of its rule after `due`. */
+export interface StoredJob extends JobDetails<string, JobState | 'done'> {
+  readonly result?: string | undefined;
+  readonly isUnplanned?: boolean | undefined;
 }
 
 /** A schedule. Dates are in ms since 1970. */
@@ -186,6 +228,12 @@ export interface QueueDetails {
   readonly waiting: number;
   readonly running: number;
   readonly dead: number;
+  /** The number of finished jobs that `keep.done` keeps. */
+  readonly done: number;
+  /** The number of runs that go on, although their default timeout has passed. */
+  readonly overdue: number;
+  /** The number of dead letters that were deleted by `keep.dead`, or for lack of memory. */
+  readonly expired: number;
   /** The number of attempts that have succeeded. */
   readonly succeeded: number;
   /** The number of attempts that have failed or were lost. */
@@ -195,7 +243,7 @@ export interface QueueDetails {
   readonly firstDue?: number | undefined;
   /** The number of processes that have a handler for it. */
   readonly workers: number;
-  /** Jobs that may have ended a process wait, since the majority needs all its workers. */
+  /** A job that has lost two processes is delayed, since the majority needs all its workers. */
   readonly isWithheld: boolean;
   readonly schedule?: ScheduleDetails | undefined;
 }
