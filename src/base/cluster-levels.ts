@@ -124,6 +124,8 @@ const FEATURES = {
   strictJobRequests: 6,
   /** `acceptMachine` can skip to a revision that follows from the date. */
   datedAccept: 6,
+  /** Permission to take a lock is enough to remove an entry that a recovery has kept. */
+  keptEntries: 6,
   /** A process runs one job at a time that has lost a process, and no queue is suspect. */
   isolatedRepeats: 6,
   /** Jobs can be read, replaced and repeated by their keys, and a worker can leave one queue. */

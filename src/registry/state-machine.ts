@@ -227,16 +227,21 @@ export class RegistryStateMachine {
     return drain(chunks, (chunk) => restorer.push(chunk)).then(() => restorer.finish());
   }
 
-  /** Prepares a survivor's state for `beginAt`. No node may run on this machine. */
+  /** Prepares a survivor's state for `intoSeed`. No node may run on this machine. */
   beginHold(): HeldState {
     return beginHold(this.#current.state);
+  }
+
+  /** Like `beginAt` for the own state, which it consumes. A copy might not fit into the heap. */
+  intoSeed(index: number): AsyncIterable<Uint8Array> {
+    return toAsyncIterable(beginningAt(index, this.#current.state), () => undefined);
   }
 
   /** See `StateMachine.beginAt`: revisions and fencing tokens continue at `index` or above. */
   beginAt(index: number, snapshot: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array>> {
     const reader = new SnapshotReader();
     return drain(snapshot, (chunk) => reader.push(chunk)).then(() =>
-      toAsyncIterable(beginningAt(index, reader), () => undefined),
+      toAsyncIterable(beginningAt(index, reader.finish()), () => undefined),
     );
   }
 

@@ -20,7 +20,10 @@ export interface Neighbor {
   askedAtMs: number;
   /** When the address last sent an offer. */
   calledAtMs?: number;
-  /** Since when every offer has found the port closed; undefined if the last one did not. */
+  /**
+   * Since when every offer has found the port closed, or a replica without data. One that crashes
+   * at each start would otherwise hold the others up for ever.
+   */
   closedSinceMs?: number | undefined;
   /** An offer to this address is in flight. */
   isAsked: boolean;
@@ -38,16 +41,23 @@ export function isVacant({ result, resultAtMs, calledAtMs = -Infinity }: Neighbo
 
 /** Records the result of the offer that was sent at `askedAtMs`. */
 export function recordResult(neighbor: Neighbor, result: OfferResult): void {
-  const { askedAtMs, resultAtMs, closedSinceMs = askedAtMs } = neighbor;
-  const goesOn = isVacant(neighbor) && askedAtMs - resultAtMs <= MAX_GAP_MS;
+  const { askedAtMs, resultAtMs } = neighbor;
+  const wasEmpty = isVacant(neighbor) || isWithoutData(neighbor.result);
+  const goesOn = wasEmpty && askedAtMs - resultAtMs <= MAX_GAP_MS;
+  const sinceMs = goesOn ? neighbor.closedSinceMs : undefined;
   const isClosed = 'reason' in result && result.isVacant === true && !result.isRejected;
   neighbor.isAsked = false;
   neighbor.result = result;
   neighbor.resultAtMs = askedAtMs;
-  neighbor.closedSinceMs = isClosed ? (goesOn ? closedSinceMs : askedAtMs) : undefined;
+  if (isClosed) neighbor.closedSinceMs = sinceMs ?? askedAtMs;
+  else neighbor.closedSinceMs = isWithoutData(result) ? sinceMs : undefined;
 }
 
-/** Whether no process has listened at the address for this long. */
+function isWithoutData(result: OfferResult | undefined): boolean {
+  return result !== undefined && 'id' in result && !result.node && result.leader === undefined;
+}
+
+/** Whether the port is closed, and no replica with data has listened there for this long. */
 export function isClosedFor(neighbor: Neighbor, ms: number): boolean {
   const { resultAtMs, closedSinceMs = Infinity } = neighbor;
   return isVacant(neighbor) && resultAtMs - closedSinceMs >= ms;

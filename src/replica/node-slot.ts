@@ -107,12 +107,13 @@ export class NodeSlot {
     const node = this.#node;
     this.#node = undefined;
     this.#isRewriting = true;
-    this.#changing = this.#rewrite(node, edit).catch(this.#failed);
+    // Nothing may refer to the stopped node during the edit, which loads its state a second time.
+    const stopped = node?.stop(true) ?? Promise.resolve();
+    this.#changing = stopped.then(() => this.#rewrite(edit)).catch(this.#failed);
     return true;
   }
 
-  async #rewrite(node: HostedNode | undefined, edit: StoreEdit): Promise<void> {
-    await node?.stop(true);
+  async #rewrite(edit: StoreEdit): Promise<void> {
     await this.#host.editStore(edit);
     this.#changing = undefined;
     this.#isRewriting = false;

@@ -79,9 +79,10 @@ export function chosenAmong(
 ): OfferResponse | undefined {
   const complete = survivors.find(({ stance }) => stance === 'continues');
   const isVetoed = survivors.some(({ node, stance = 'manual' }) => node && stance === 'manual');
-  return (
-    complete ?? (isVetoed ? undefined : survivors.find(({ stance }) => willing.includes(stance)))
-  );
+  // A spare does not act for a member that abstains, since all data would be lost.
+  const members = survivors.filter(({ node }) => node !== undefined);
+  const candidates = isVetoed ? [] : members.length > 0 ? members : survivors;
+  return complete ?? candidates.find(({ stance }) => willing.includes(stance));
 }
 
 /** Whether enough of its voters run to elect this replica, by Raft's rules. */

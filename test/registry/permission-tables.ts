@@ -34,6 +34,7 @@ export const NOW: AuthorizationState = {
   hasMap: (name) => name === 'm',
   level: 4,
   isJobs: () => false,
+  isKept: () => false,
   hasQueueEntry: (place) =>
     place.name === 'job' && place.session === SESSION && place.token === token,
   sessionWith: (lease) => (lease === LEASE ? SESSION : undefined),

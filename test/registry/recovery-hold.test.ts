@@ -5,6 +5,7 @@ import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { encodeCommand, JOBS, SnapshotImage } from '../../src/registry/index.ts';
 import type { LockTerms, RegistryCommand, SessionId } from '../../src/registry/index.ts';
 import { encodeBatch } from '../../src/registry/schema/index.ts';
+import { keys, RightsRig } from './rights-rig.ts';
 import { bytes, NONE, rejected, resultOf, Rig } from './rig.ts';
 
 const RAISE = 10_000_000;
@@ -128,4 +129,39 @@ void test('[REPLICA-140] a second recovery does not shorten the hold', () => {
   const old = cluster();
   old.open(60_000);
   assertHoldsFor(recovered(after(recovered(old), 10_000)), 50_000);
+});
+
+void test('[REPLICA-141] a user who may take a lock may remove an entry that was kept', () => {
+  const old = new RightsRig();
+  const holder = old.open(HOUR_MS);
+  const tokens = {
+    'a/plain': old.token('a/plain', holder),
+    'a/delayed': old.token('a/delayed', holder, { ...EXCLUSIVE, delayMs: 5_000 }),
+    other: old.token('other', holder),
+  };
+  const login = old.userWith('ada', [keys(['lock'], 'a/', 'a0')]);
+  old.closed();
+  const outcomes = (rig: Rig) =>
+    Object.entries(tokens).map(([name, token]) => {
+      const result = rig.do({ type: 'breakLock', name, token, reason: '' }, { login });
+      return result.type === 'error' ? result.code : result.type;
+    });
+  assert.deepEqual(outcomes(old), ['denied', 'denied', 'denied']);
+  assert.deepEqual(outcomes(recovered(old)), ['done', 'denied', 'denied']);
+});
+
+async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const all = [];
+  for await (const chunk of chunks) all.push(Buffer.from(chunk));
+  return Buffer.concat(all);
+}
+
+void test('[REPLICA-144] the seed that a survivor makes in place equals that of a copy', async () => {
+  const rig = cluster();
+  for (const length of [1, 100, 100_000]) rig.put(`k${length}`, 'x'.repeat(length));
+  rig.token('lock', rig.open(HOUR_MS));
+  const { machine } = rig;
+  machine.beginHold();
+  const ofCopy = await joined(await machine.beginAt(RAISE, machine.snapshot()));
+  assert.ok(ofCopy.equals(await joined(machine.intoSeed(RAISE))));
 });

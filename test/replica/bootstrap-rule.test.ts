@@ -83,8 +83,18 @@ test('[REPLICA-125] a port that has been closed for long enough has no replica',
   assert.equal(obstacle(patient, polled(1_000, ...closed(11))), 'none');
   assert.match(obstacle(patient, polled(1_000, ...closed(10))), /closed for 10 s counts as no/);
   assert.match(obstacle({}, polled(1_000, ...closed(99))), /must list only replicas/);
-  const wasOpen = polled(1_000, ...closed(20), neighbor('c:1').result!, ...closed(10));
-  assert.match(obstacle(patient, wasOpen), /may exist at c:1/);
+  const empty = neighbor('c:1').result!;
+  const node = { isLeader: false, voters: 0, lastTerm: 0, lastIndex: 0 };
+  for (const response of [
+    { ...empty, node },
+    { ...empty, leader: 'd:1' },
+  ]) {
+    const wasOpen = polled(1_000, ...closed(20), response, ...closed(10));
+    assert.match(obstacle(patient, wasOpen), /may exist at c:1/);
+  }
+  assert.match(obstacle(patient, polled(1_000, empty, empty, ...closed(10))), /may exist at c:1/);
+  const crashesAtEachStart = polled(1_000, ...closed(6), empty, ...closed(6));
+  assert.equal(obstacle(patient, crashesAtEachStart), 'none');
   assert.match(obstacle(patient, polled(6_000, ...closed(11))), /may exist at c:1/);
   const renamed = { ...CLOSED, isRejected: true, differsIn: 'clusterName' } as const;
   const rejects = polled(1_000, ...closed(20).map(() => renamed));

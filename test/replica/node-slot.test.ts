@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import type { RaftNode } from '../../src/node/index.ts';
 import type { ReplicaHost } from '../../src/replica/index.ts';
 import { NodeSlot } from '../../src/replica/node-slot.ts';
@@ -69,4 +71,22 @@ test('[REPLICA-4] a store that cannot be emptied ends the replica, and stays unu
   await settled();
   slot.start({ type: 'bootstrap' });
   assert.deepEqual(calls, ['stop', 'empty', 'Error: EIO']);
+});
+
+test('[REPLICA-144] the stopped node can be collected while its store is rewritten', async () => {
+  setFlagsFromString('--expose-gc');
+  const nodes: WeakRef<object>[] = [];
+  const startNode = () => {
+    const node = { raft: undefined, stop: () => Promise.resolve() };
+    nodes.push(new WeakRef(node));
+    return node;
+  };
+  const editing = new Promise(() => undefined);
+  const host = { startNode, editStore: () => editing };
+  const slot = new NodeSlot(host as unknown as ReplicaHost, assert.ifError);
+  slot.start({ type: 'resume' });
+  slot.rewrite({ type: 'soleVoter' });
+  await settled();
+  runInNewContext('gc')();
+  assert.deepEqual([nodes[0]!.deref(), slot.hasData], [undefined, true]);
 });

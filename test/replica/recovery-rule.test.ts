@@ -150,6 +150,11 @@ test('[REPLICA-77] the survivor of two goes before a standby with a longer log',
   assert.match(decision(standby, [voter]), /a:1 is about to recover/);
 });
 
+test('[REPLICA-123] a spare waits for a survivor with data that abstains', () => {
+  const waits = decision(survivor('p', 0), [survivor('a', 7, { stance: 'abstains' })]);
+  assert.match(waits, /recovers the cluster by itself/);
+});
+
 test('[REPLICA-124] a replica that abstains holds nobody up, and keeps its word', () => {
   assert.equal(decision(survivor('a', 7), [survivor('s', 9, { stance: 'abstains' })]), 'acts');
   const allAbstain = decision(survivor('a', 7, { stance: 'abstains' }), [SILENT]);

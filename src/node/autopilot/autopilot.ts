@@ -214,7 +214,8 @@ export class Autopilot implements AutopilotCalls {
       const own = known.get(name) ?? 0;
       if (own >= version) continue;
       const has = own === 0 ? 'lacks it' : `has version ${own}`;
-      const remedy = 'deploy code that has it, since versions cannot be rolled back';
+      const drop = own === 0 ? `, or give up its data with \`holdfast machine drop ${name}\`` : '';
+      const remedy = `deploy code that has it, since versions cannot be rolled back${drop}`;
       const used = `the cluster uses version ${version} of state machine ${name}`;
       return `${used}, but the replica ${has}: ${remedy}`;
     }

@@ -45,6 +45,8 @@ export interface Survivor {
   readonly machine: StateMachine & {
     /** Keeps locks and jobs from new holders for `holdMs`. Returns where the state had ended. */
     beginHold(): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
+    /** Returns what `beginAt` would for this state. The machine is useless afterwards. */
+    intoSeed(index: number): AsyncIterable<Uint8Array>;
   };
   readonly lastIndex: number;
 }
@@ -70,7 +72,7 @@ export async function beginSuccessor(
   const storeIds = new Map([[id, `${member.storeId} ${index}`]]);
   const clusterId = withRecovery(newClusterId(old.clusterName, storeIds, seed, index), recovery);
   const membership = { ...alone(old.membership, id, member), clusterId };
-  const state = (await machine.beginAt?.(index, machine.snapshot())) ?? machine.snapshot();
+  const state = machine.intoSeed(index);
   await store.storeMetadata({ term, votedFor: undefined });
   await store.saveSnapshot({ index, term, time, membership }, pacedChunks(state, environment));
   await store.write({ compactThrough: index });

@@ -19,6 +19,8 @@ export interface AuthorizationState extends OpenSessions {
   isJobs(machine: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */
   hasQueueEntry(queueEntry: QueueEntryRef): boolean;
+  /** Whether a recovery has kept the entry with this token, whose user is then unknown. */
+  isKept(entry: Omit<QueueEntryRef, 'session'>): boolean;
   /** The open session with this lease id. */
   sessionWith(lease: LeaseId): SessionId | undefined;
   /** The user of a login; undefined if there is no such login. */
@@ -50,6 +52,15 @@ export class CurrentAuthorizationState implements AuthorizationState {
 
   hasQueueEntry({ name, session, token }: QueueEntryRef): boolean {
     return this.#state.store.locks.queue(name)?.find(session)?.token === token;
+  }
+
+  isKept({ name, token }: Omit<QueueEntryRef, 'session'>): boolean {
+    if (!supports(this.level, 'keptEntries')) return false;
+    // Otherwise only a lock-delay lets an entry outlast its session.
+    for (const one of this.#state.store.locks.queue(name)?.granted.values() ?? []) {
+      if (one.token === token) return one.terms.delayMs === 0 && !this.isOpen(one.session);
+    }
+    return false;
   }
 
   sessionWith(lease: LeaseId): SessionId | undefined {

@@ -44,7 +44,7 @@ export function permissionsForCommand(
     case 'unlock':
       return permissionsForUnlock(command, now);
     case 'breakLock':
-      return [named('keys', 'lock', command.name), ...OPERATE];
+      return [named('keys', 'lock', command.name), ...(now.isKept(command) ? [] : OPERATE)];
     case 'txn':
       return permissionsForTxn(command, now);
     case 'machine':

@@ -79,10 +79,9 @@ export class SnapshotImage implements ReadSnapshot {
 
 /**
  * Yields the chunks of a seed (a new cluster's initial state) for `StateMachine.beginAt`, from a
- * fully read snapshot. While the seed is being built, it yields an empty chunk after each step.
+ * state, which it consumes. It yields an empty chunk after each step of building the seed.
  */
-export function* beginningAt(index: number, reader: SnapshotReader): Generator<Uint8Array> {
-  const state = reader.finish();
+export function* beginningAt(index: number, state: RegistryState): Generator<Uint8Array> {
   const steps = seedOf(state, index, Math.max(0, index - state.store.revision));
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) yield PAUSE;
