@@ -286,6 +286,30 @@ groups:
           description: >-
             The queue has no worker, or its workers are too slow. `holdfast jobs` shows the workers and the backlog.
 
+      - alert: HoldfastQueueNearLimit
+        expr: max by (job) (holdfast_near_limits{limit="queue"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastqueuenearlimit
+          summary: '{{ $value }} queues have used 80% of their memory'
+          description: >-
+            At 100%, new jobs are rejected. `holdfast status` names the queues, and `holdfast jobs` shows whether waiting jobs
+            or dead letters fill them.
+
+      - alert: HoldfastJobOverdue
+        expr: min by (job, queue) (holdfast_jobs_overdue) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastjoboverdue
+          summary: '{{ $value }} runs of {{ or $labels.queue "(name hidden)" }} continue after their default timeout'
+          description: >-
+            Their handler is slow or hangs, and they are not repeated meanwhile. `holdfast jobs list --state running` shows
+            their processes.
+
       - alert: HoldfastMachineDiverged
         expr: holdfast_machine_diverged == 1
         labels:

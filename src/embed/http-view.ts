@@ -20,7 +20,7 @@ export function registryView(
   return {
     readiness: () => checksOf(status(), server.service.quarantined),
     level: () => server.registry.view.level,
-    status: () => server.service.statusReport(),
+    status: (login) => server.service.statusReport(login),
     members: () => membersOf(server, parts),
     registry: parts.registry,
     // Use a getter, since reinstalling the node replaces `server.service`.

@@ -315,8 +315,8 @@ export interface StatusReport {
    */
   readonly plainNodes?: true;
   /**
-   * Users' quotas and limits that are at least 90% used, each as a text. Absent when there are
-   * none, when the client may not see them, and from releases that do not report them.
+   * Users' quotas and limits that are at least 90% used, and queues from 80%, each as a text.
+   * Absent when there are none, when the client may not see them, and from releases without them.
    */
   readonly nearLimits?: readonly string[];
   /**

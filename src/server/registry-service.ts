@@ -29,16 +29,13 @@ import { WebLogins } from './auth/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
 import { MemberConnections } from './connections/member-connections.ts';
 import { isMember, openPortWarning, checkOwnMember } from './connections/member-rules.ts';
-import {
-  limitTexts,
-  nearLimits,
-  nearLimitsMetric,
-  visibleLimits,
-} from './monitoring/near-limits.ts';
+import { limitTexts, nearLimits } from './monitoring/near-limits.ts';
+import { nearLimitsMetric, visibleLimits } from './monitoring/near-limits.ts';
 import { PacedWrites } from './connections/paced-writes.ts';
 import type { MachineActivity } from './monitoring/machine-activity.ts';
 import type { UnhandledEffects } from './monitoring/unhandled-effects.ts';
 import { jobMetrics } from './monitoring/job-metrics.ts';
+import { QueueWarnings } from './monitoring/queue-warnings.ts';
 import { registryMetrics } from './monitoring/registry-metrics.ts';
 import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
@@ -102,6 +99,7 @@ export class RegistryService {
   readonly #requests: RequestLog;
   readonly #shares: UserLimiter;
   readonly #rejections = new LimitRejections();
+  readonly #queueWarnings: QueueWarnings;
   readonly #clients = new Set<ClientEnd>();
   readonly #ofMembers: MemberConnections;
   readonly #expiry: LoginExpiry;
@@ -134,6 +132,7 @@ export class RegistryService {
       markEveryRevisions: limits.watchMarkRevisions,
     });
     this.#requests = new RequestLog(options.environment, options.node.clock, limits);
+    this.#queueWarnings = new QueueWarnings(options.environment);
     this.#writes = new PacedWrites(() => options.environment.now());
     this.#leaderAddress = options.node.status().leaderAddress ?? '';
     const users = new ClientUsers(view);
@@ -363,6 +362,7 @@ export class RegistryService {
     this.#ofMembers.reverify();
     this.#reportMembers();
     this.#expiry.check();
+    this.#queueWarnings.check(this.#context.registry);
     this.#notifyClients();
     this.#context.backups.applied();
   }

@@ -53,3 +53,57 @@ tests:
               description: >-
                 The queue has no worker, or its workers are too slow. `holdfast jobs` shows the
                 workers and the backlog.
+
+  - name: HoldfastQueueNearLimit, and no alert about quotas
+    interval: 15s
+    input_series:
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="queue"}'
+        values: '0x20 2x20 0x20'
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="writes"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: []
+      - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 7m
+        exp_samples: [{ labels: '{alertname="HoldfastQueueNearLimit"}', value: 1 }]
+      - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 12m
+        exp_samples: []
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: HoldfastQueueNearLimit
+        exp_alerts:
+          - exp_labels: { job: holdfast, severity: warning }
+            exp_annotations:
+              runbook: docs/operators/runbooks/alerts.md#holdfastqueuenearlimit
+              summary: 2 queues have used 80% of their memory
+              description: >-
+                At 100%, new jobs are rejected. `holdfast status` names the queues, and `holdfast
+                jobs` shows whether waiting jobs or dead letters fill them.
+
+  - name: HoldfastJobOverdue, and not for a node that only lags
+    interval: 15s
+    input_series:
+      - series: 'holdfast_jobs_overdue{job="holdfast",instance="a",queue="backup"}'
+        values: '0x20 1x20'
+      - series: 'holdfast_jobs_overdue{job="holdfast",instance="b",queue="backup"}'
+        values: '1x40'
+      - series: 'holdfast_jobs_overdue{job="holdfast",instance="a",queue="well"}'
+        values: '0x40'
+    promql_expr_test:
+      - expr: 'sum by (alertname, queue) (ALERTS{alertstate="firing"})'
+        eval_time: 5m
+        exp_samples: []
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: HoldfastJobOverdue
+        exp_alerts:
+          - exp_labels: { job: holdfast, severity: warning, queue: backup }
+            exp_annotations:
+              runbook: docs/operators/runbooks/alerts.md#holdfastjoboverdue
+              summary: 1 runs of backup continue after their default timeout
+              description: >-
+                Their handler is slow or hangs, and they are not repeated meanwhile. `holdfast jobs
+                list --state running` shows their processes.

@@ -108,3 +108,34 @@ test('[JOB-42] the page shows queues and schedules, and settles their dead lette
   await shows(page, '#details li', 'later 59');
   assert.equal(await items.count(), 10);
 });
+
+test('[JOB-46] the page shows the data, result and stack of a job as text', async () => {
+  const options = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore(), http: true };
+  await using node = await Holdfast.start({ ...options, log: () => undefined });
+  await using page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
+  page.setDefaultTimeout(20_000);
+  const markup = '<img src=x onerror=document.title=1></code><script>document.title=1</script>';
+  const queue = node.jobs.queue<string>('mails');
+  const send = (data: string): string => {
+    if (data.startsWith('good')) return `result ${markup}`;
+    throw Object.assign(new Error('no'), { stack: `Error: no\n    at ${markup}\u202e\n    at b` });
+  };
+  queue.work(send, { attempts: 1, keep: { done: '1h' }, onError: () => undefined });
+  for (const kind of ['good', 'bad']) await queue.add(`${kind} ${markup}`, { key: kind + markup });
+  await page.goto(`http://${node.address}/`);
+  await page.getByRole('tab', { name: 'Jobs' }).click();
+  await page.locator('.row').filter({ hasText: 'mails' }).click();
+  const injected = page.locator('#details img, #details script');
+  await shows(page, '#details li', `"bad ${markup}"`);
+  assert.equal(
+    await page.locator('#details .stack').innerText(),
+    `Error: no\n    at ${markup}‹U+202E›\n    at b`,
+  );
+  assert.equal(await injected.count(), 0);
+  await page.getByRole('button', { name: 'Done' }).click();
+  await shows(page, '#details li', `Result: "result ${markup}"`);
+  await shows(page, '#details li', `key good${markup}`);
+  assert.doesNotMatch(await page.locator('#details li').innerText(), /failed attempt|Retry/);
+  assert.equal(await injected.count(), 0);
+  assert.notEqual(await page.title(), '1');
+});

@@ -1,9 +1,10 @@
 /** The command jobs, on a real node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { connect, type HoldfastClient } from '../../src/index.ts';
+import { connect, Holdfast, MemoryLogStore, type HoldfastClient } from '../../src/index.ts';
 import { until } from '../support/until.ts';
 import { oneNode } from './one-node.ts';
+import { runCli } from './run-cli.ts';
 
 const node = oneNode();
 const { ok, rejected, holdfast } = node;
@@ -20,7 +21,7 @@ async function untilDead({ jobs }: HoldfastClient, queue: string, count: number)
 test('[JOB-40] a cluster without jobs has empty lists, and mistakes are usage errors', async () => {
   assert.equal(await ok('jobs', '-w', 'json'), '[]\n');
   assert.equal(await ok('jobs', 'list'), '');
-  await rejected(2, /waiting, running, dead/, 'jobs', 'list', '--state', 'done');
+  await rejected(2, /waiting, running, dead, done/, 'jobs', 'list', '--state', 'gone');
   await rejected(2, /either ids/, 'jobs', 'retry');
   await rejected(2, /either ids/, 'jobs', 'discard', 'q:1', '--all', 'q');
   await rejected(2, /name/, 'jobs', 'list', 'no name');
@@ -85,10 +86,72 @@ test('[JOB-40] dead letters are listed as text, and retried or discarded', async
   );
 });
 
+test('[JOB-44] a job is shown by its id or key, and cannot control the terminal', async () => {
+  await using client = await open();
+  const evil = '\u001b[2J\u009b2J\r\nstate: forged';
+  const queue = client.jobs.queue<string>('exports');
+  const handler = (data: string): string => {
+    if (data === 'bad') throw new Error(evil);
+    return `${data}!`;
+  };
+  queue.work(handler, { ...FAILS_ONCE, keep: { done: '1h' } });
+  const good = await queue.add(evil, { key: evil });
+  const bad = await queue.add('bad');
+  await queue.add('weekly', { key: 'rule', cron: '0 8 1 1 *', timeZone: 'Asia/Tokyo' });
+  await untilDead(client, 'exports', 1);
+  await until('a result', async () => (await client.jobs.get(good.id))?.state === 'done');
+
+  const [done, dead] = [await ok('jobs', 'show', good.id), await ok('jobs', 'show', bad.id)];
+  assert.equal(await ok('jobs', 'show', 'exports', '--key', evil), done);
+  assert.match(done, /^state: +done\n[^]*^data: +".*forged"\nresult: +".*forged!"\n$/m);
+  assert.match(dead, /^error: .*forged\nstack: +Error: .*\n +at handler /m);
+  const listed = await ok('jobs', 'list', 'exports', '--state', 'done', '-w', 'table');
+  assert.match(listed, /RESULT\n.*\nexports:\d+ +done .*forged!"\n$/);
+  const json = await ok('jobs', 'show', good.id, '-w', 'json');
+  assert.equal(JSON.parse(json).result, `${evil}!`);
+  const missing = await rejected(1, /no job with the key/, 'jobs', 'show', 'q', '--key', evil);
+  for (const text of [done, dead, listed, json, missing.stderr])
+    assert.doesNotMatch(text, /[^\P{Cc}\n]|^state: forged/mu);
+  const repeating = await ok('jobs', 'show', 'exports', '--key', 'rule');
+  assert.match(repeating, /^due: +\d+-12-31T23:00[^]*^rule: +0 8 1 1 \* Asia\/Tokyo$/m);
+
+  await rejected(1, /no job exports:1\. .*keep\.done/, 'jobs', 'show', 'exports:1');
+  await rejected(2, /either an id/, 'jobs', 'show', 'exports');
+  await rejected(2, /either an id/, 'jobs', 'show', good.id, '--key', 'k');
+});
+
+test('[JOB-44] the list of queues counts finished jobs and expired dead letters', async () => {
+  await using client = await open();
+  const queue = client.jobs.queue<boolean>('counted');
+  queue.work((isGood) => assert.ok(isGood), { ...FAILS_ONCE, keep: { done: '1h', dead: 1 } });
+  for (const isGood of [true, true, false]) await queue.add(isGood);
+  await until('the counts', async () => /^counted .* 2 done, 1 expired$/m.test(await ok('jobs')));
+});
+
 test('[JOB-40] a role is granted a queue', async () => {
   await ok('role', 'add', 'mailer');
   const granted = await ok('role', 'grant', 'mailer', 'write', 'mails', '--kind', 'queues');
   assert.equal(granted, 'OK, granted: write queues that begin with mails\n');
   assert.match(await ok('role', 'list'), /mailer +write +queues that begin with mails/);
   assert.match(await ok('role', 'grant', '--help'), /machines or\s+queues/);
+});
+
+test('[JOB-44] a caller who may read no queue gets an error, even if it may add jobs', async () => {
+  const own = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() };
+  await using closed = await Holdfast.start({ ...own, log: () => undefined });
+  const { id } = await closed.jobs.queue('mails').add('secret');
+  const { access } = closed.registry;
+  await access.addUser('root', { password: 'a long password', roles: ['root'] });
+  await access.addRole('guests');
+  await access.close({ guestRoles: ['guests'] });
+  const expectErrors = async (): Promise<void> => {
+    for (const words of [['jobs'], ['jobs', 'list'], ['jobs', 'show', id]]) {
+      const { code, stdout, stderr } = await runCli([...words, '--endpoints', closed.address]);
+      assert.deepEqual([code, stdout], [1, ''], words.join(' '));
+      assert.match(stderr, /denied|not-logged-in/);
+    }
+  };
+  await expectErrors();
+  await access.grant('guests', { kind: 'queues', key: 'mails', to: 'write' });
+  await expectErrors();
 });

@@ -89,3 +89,21 @@ test('a worker closes the session of a failed put, retries, and ends at a stop',
   // The worker's one session has replaced that of the lock.
   assert.deepEqual(lines, ['0']);
 });
+
+test('the listings about keys and schedules of jobs do what their pages say', async () => {
+  const lines = await linesOf(
+    START,
+    "const [mails, to] = [node.jobs.queue('mails'), 'ada'];",
+    "const send = () => console.log('sent');",
+    listing('jobs', 'moves the reminder'),
+    'for (const { key, rule } of await node.jobs.list()) console.log(key, rule.cron);',
+    listing('migrate-jobs', 'task.stop').replace(
+      'await task.stop',
+      `await node.jobs.runNow('report');
+      while ((await node.jobs.list({ queue: 'report' })).length > 0);
+      $&`,
+    ),
+    'console.log((await node.jobs.schedules())[0].isDormant); await node.stop();',
+  );
+  assert.deepEqual(lines, ['waiting', 'digest/ada 0 8 * * 1', 'sent', 'true']);
+});

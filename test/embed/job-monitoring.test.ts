@@ -8,6 +8,7 @@ import { connect, formatMetrics, Holdfast, MemoryLogStore } from '../../src/inde
 import type { HoldfastNode, RegistryNodeOptions } from '../../src/index.ts';
 import type { QueueDetails, RegistryView, ScheduleDetails } from '../../src/registry/index.ts';
 import { jobMetrics } from '../../src/server/monitoring/job-metrics.ts';
+import { QueueWarnings } from '../../src/server/monitoring/queue-warnings.ts';
 import { until } from '../support/until.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
 
@@ -83,6 +84,99 @@ test('[JOB-41] a schedule is overdue from its first unmet date, unless it is ret
   assert.match(text, /^holdfast_job_oldest_due_seconds\{queue="well"\} 7$/m);
 });
 
+test('[JOB-47] finished, overdue and expired jobs have series of their own', () => {
+  const counts = { waiting: 1, running: 2, dead: 3, done: 4, overdue: 1, expired: 5 };
+  const queues = ['mails', 'hidden/1', 'hidden/2'].map((name) => ({ name, ...counts }));
+  const view = { jobs: { queues: () => queues }, mayReadQueue } as unknown as RegistryView;
+  const lines = formatMetrics(jobMetrics(view)).split('\n');
+  assert.deepEqual(
+    lines.filter((line) => /^holdfast_jobs(?:_|\{queue="mails")/.test(line)),
+    [
+      'holdfast_jobs{queue="mails",state="waiting"} 1',
+      'holdfast_jobs{queue="mails",state="running"} 2',
+      'holdfast_jobs{queue="mails",state="dead"} 3',
+      'holdfast_jobs_done{queue="mails"} 4',
+      'holdfast_jobs_done{queue=""} 8',
+      'holdfast_jobs_overdue{queue="mails"} 1',
+      'holdfast_jobs_overdue{queue=""} 2',
+      'holdfast_jobs_expired_total{queue="mails"} 5',
+      'holdfast_jobs_expired_total{queue=""} 10',
+    ],
+  );
+});
+
+test('[JOB-45] a queue warns before it is full, and only its readers get its name', async () => {
+  const warnings: string[] = [];
+  await using node = await start({
+    settings: { ...SETTINGS, maxStateBytes: 16 * 2 ** 20 },
+    log: (_level, line) => void (/nearly full/.test(line) && warnings.push(line)),
+  });
+  const get = (path: string, user?: string): Promise<Response> => {
+    const headers = user ? { authorization: `Basic ${btoa(`${user}:${password}`)}` } : {};
+    return fetch(`http://${node.address}/${path}`, { headers });
+  };
+  const metric = async (): Promise<string | undefined> =>
+    /^holdfast_near_limits\{limit="queue"\} (.*)/m.exec(await (await get('metrics')).text())?.[1];
+  const mails = node.jobs.queue('mails');
+  const add = (): Promise<unknown> => mails.add('x'.repeat(20_000));
+  mails.work(() => assert.fail(), { attempts: 1, onError: () => undefined });
+  for (let i = 0; i < 60; i++) await add();
+  assert.deepEqual([warnings, await metric()], [[], '0']);
+  while (warnings.length === 0) await add();
+  assert.match(warnings[0]!, /^queue mails .* dead letters take 8\d% .*discard --all mails.*keep/);
+  await assert.rejects(
+    async () => {
+      for (;;) await add();
+    },
+    { code: 'state-full' },
+  );
+  assert.deepEqual([warnings.length, await metric()], [1, '1']);
+
+  const { access } = node.registry;
+  await access.addRole('watcher');
+  await access.grant('watcher', 'sessions');
+  await access.addUser('wanda', { password, roles: ['watcher'] });
+  await access.addUser('nobody', { password, roles: [] });
+  await closeAccess(node);
+  const expected = {
+    ada: /^bytes of queue 'mails': \d+ of \d+$/,
+    wanda: /^bytes of a queue that you may not read: \d+ of \d+$/,
+    nobody: /^$/,
+  };
+  for (const [user, pattern] of Object.entries(expected)) {
+    await using client = await connect({ endpoints: [node.address], user, password });
+    assert.match((await client.status())[0]!.status!.nearLimits?.join() ?? '', pattern, user);
+    const page = await get('ui/cluster', user);
+    const text = await page.text();
+    assert.equal(page.status, 200);
+    assert.match(JSON.parse(text).nearLimits?.join() ?? '', pattern, user);
+    assert.equal(text.includes('mails'), user === 'ada', user);
+  }
+  assert.doesNotMatch(await (await get('metrics')).text(), /mails/);
+
+  for (const { id } of await node.jobs.list({ state: 'dead' })) await node.jobs.discard(id);
+  assert.equal(await metric(), '0');
+});
+
+test('[JOB-45] each warning returns after ten minutes, and at most three queues have one', () => {
+  let [now, lines] = [0, [] as string[]];
+  const warnings = new QueueWarnings({ now: () => now, log: (_, line) => void lines.push(line) });
+  const all = [79, 80, 85, 90, 95].map((used) => {
+    return { name: `q${used}`, used, limit: 100, waiting: 2, dead: 1 };
+  });
+  const namesAt = (time: number, queues = all): unknown[] => {
+    [now, lines] = [time, []];
+    warnings.check({
+      jobs: { use: () => queues, queues: () => queues },
+    } as unknown as RegistryView);
+    return lines.map((line) => /^queue (\w+) .*Run more workers/.exec(line)?.[1]);
+  };
+  assert.deepEqual(namesAt(0), ['q95', 'q90', 'q85']);
+  assert.deepEqual(namesAt(599_000), []);
+  assert.deepEqual(namesAt(600_000), ['q95', 'q90', 'q85']);
+  assert.deepEqual(namesAt(601_000, all.slice(0, 2)), ['q80']);
+});
+
 test('[JOB-42] the page gets only the queues that its user may read', async () => {
   await using node = await start();
   const headers = { authorization: `Basic ${btoa(`ada:${password}`)}` };
@@ -119,6 +213,8 @@ test('[JOB-43] the log and the audit file name queues, and changes no machine', 
   const { id } = await mails.add('secret', { delay: '1h' });
   await jobs.retry(id);
   await jobs.discard(id);
+  await mails.add('secret', { key: 'k', replace: true });
+  await mails.discard('k');
   await registry
     .txn()
     .then(await mails.op('secret'))
@@ -130,6 +226,8 @@ test('[JOB-43] the log and the audit file name queues, and changes no machine', 
   await closeAccess(node);
   await using client = await connect({ endpoints: [node.address], user: 'ada', password });
   await client.jobs.list();
+  await client.jobs.get(id);
+  await client.jobs.queue('mails').get('k');
   await assert.rejects(client.jobs.queue('mails').add('secret'), { code: 'denied' });
   await node.stop();
 
@@ -142,14 +240,21 @@ test('[JOB-43] the log and the audit file name queues, and changes no machine', 
     lines
       .map((line) => JSON.parse(line))
       .filter(({ queues }) => queues !== undefined)
-      .map(({ request, queues, job = '', result }) => `${request} ${queues} ${job} ${result}`),
+      .map(
+        ({ request, queues, jobKey = '', job = jobKey, result }) =>
+          `${request} ${queues} ${job} ${result}`,
+      ),
     [
       'jobs.add mails  done',
       `jobs.retry mails ${id} done`,
       `jobs.discard mails ${id} done`,
+      'jobs.add mails k done',
+      'jobs.discard mails k done',
       'txn mails  done',
       'jobs.runNow report  done',
       'jobs.list *  done',
+      `jobs.get mails ${id} done`,
+      'jobs.get mails k done',
       'jobs.add mails  denied',
     ],
   );

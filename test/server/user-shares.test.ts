@@ -115,5 +115,6 @@ test('[SRV-84] quotas and users near their limits are counted, and named to some
     ['sessions', 0],
     ['writes', 0],
     ['watches', 0],
+    ['queue', 0],
   ]);
 });

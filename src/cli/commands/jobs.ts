@@ -1,11 +1,12 @@
-/** The command jobs: shows queues and schedules, and lists, retries, discards and adds runs. */
+/** The command jobs: shows queues and schedules, and inspects and manages their jobs. */
 import { Option, type Command } from 'commander';
-import type { JobDetails, Jobs, ListJobsOptions, QueueDetails } from '../../client/api/jobs.ts';
+import { printable } from '../../base/index.ts';
+import type { FoundJob, Jobs, ListJobsOptions, QueueDetails } from '../../client/api/jobs.ts';
 import { withClient, type ClientContext } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText } from '../machine-context.ts';
-import { printJson, printResult, printText, table, type Row } from '../output.ts';
+import { printJson, printLine, printResult, printText, table, type Row } from '../output.ts';
 import { dateText } from '../point-in-time.ts';
 import { layoutOf, printList } from '../print-list.ts';
 import { isoText, limitOf, listCommand, type ListFlags } from './machine-lists.ts';
@@ -13,6 +14,8 @@ import { isoText, limitOf, listCommand, type ListFlags } from './machine-lists.t
 /** The most jobs that are retried or discarded at a time. */
 const BATCH = 100;
 const COLUMNS = ['name', 'rule', 'next', 'last success', 'waiting', 'running', 'dead', 'workers'];
+const RARE_COUNTS = ['overdue', 'done', 'expired'] as const;
+const STATES = ['waiting', 'running', 'dead', 'done'];
 
 function rowOf(queue: QueueDetails): Row {
   const { name, schedule, lastSuccess, waiting, running, dead, workers } = queue;
@@ -21,17 +24,19 @@ function rowOf(queue: QueueDetails): Row {
   const texts = dates.map((ms) => ms && dateText(new Date(ms)));
   const idle = schedule === undefined ? 'no worker' : 'dormant';
   const note = queue.isWithheld ? 'withheld' : workers === 0 ? idle : '';
-  return [name, rule, ...texts, waiting, running, dead, workers, note];
+  const counts = RARE_COUNTS.map((count) => queue[count] > 0 && `${queue[count]} ${count}`);
+  const notes = [note, ...counts].filter(Boolean).join(', ');
+  return [name, rule, ...texts, waiting, running, dead, workers, notes];
 }
 
-const JOBS = layoutOf<JobDetails>(
-  ['id', 'state', 'due', 'attempts', 'worker', 'key', 'data', 'error'],
-  ({ id, state, due, attempt, worker, key, data, error }) => {
-    return [id, state, isoText(due), attempt, worker, key, jsonText(data), error];
-  },
-);
+function jobRow({ id, state, due, attempt, worker, key, data, error, result }: FoundJob): Row {
+  return [id, state, isoText(due), attempt, worker, key, jsonText(data), error ?? jsonText(result)];
+}
 
-function jobsOf(jobs: Jobs, filter: ListJobsOptions, limit?: number): AsyncIterable<JobDetails> {
+const JOB_COLUMNS = ['id', 'state', 'due', 'attempts', 'worker', 'key', 'data'];
+type Filter = ListJobsOptions<FoundJob['state']>;
+
+function jobsOf(jobs: Jobs, filter: Filter, limit?: number): AsyncIterable<FoundJob> {
   return itemsOf(async (page) => {
     const items = await jobs.list({ ...filter, ...page });
     const next = items.length === page.limit ? items.at(-1)?.cursor : undefined;
@@ -40,21 +45,67 @@ function jobsOf(jobs: Jobs, filter: ListJobsOptions, limit?: number): AsyncItera
 }
 
 function addList(jobs: Command): void {
-  listCommand(jobs, 'list [queue]', 'list unfinished jobs and dead letters')
-    .addOption(
-      new Option('--state <state>', 'list only these').choices(['waiting', 'running', 'dead']),
-    )
+  listCommand(jobs, 'list [queue]', 'list jobs; finished ones only with --state done')
+    .addOption(new Option('--state <state>', 'list only these').choices(STATES))
     .addHelpText(
       'after',
       `
-DUE is when a waiting job may run, when a running one was due, or when a dead one failed.
+DUE is when a waiting job may run, when a running one was due, or when any other one ended.
 ${examples('holdfast jobs list -w table', 'holdfast jobs list mails --state dead')}`,
     )
     .action(async (queue: string | undefined, flags: ListFlags, command: Command) => {
       const limit = limitOf(flags);
-      await withClient(command, ({ client, options: { format } }) =>
-        printList(format, jobsOf(client.jobs, { ...command.opts(), queue }, limit), JOBS),
+      const filter: Filter = { ...command.opts(), queue };
+      const layout = layoutOf(
+        [...JOB_COLUMNS, filter.state === 'done' ? 'result' : 'error'],
+        jobRow,
       );
+      await withClient(command, ({ client, options: { format } }) =>
+        printList(format, jobsOf(client.jobs, filter, limit), layout),
+      );
+    });
+}
+
+/** Only a stack has several lines. They are indented, so that none can pass for another field. */
+function printJob(job: FoundJob): void {
+  const { id, state, due, attempt: attempts, worker, key, rule, data, result, error, stack } = job;
+  // oxfmt-ignore
+  const fields = {
+    id, state: job.isOverdue ? `${state}, overdue` : state, due: isoText(due), attempts, worker,
+    key, rule: rule && `${rule.cron} ${rule.timeZone}`,
+    data: jsonText(data), result: jsonText(result), error, stack,
+  };
+  for (const [name, value] of Object.entries(fields)) {
+    if (value === undefined) continue;
+    const lines = name === 'stack' ? String(value).split('\n') : [String(value)];
+    for (const [i, line] of lines.entries())
+      printLine((i === 0 ? `${name}:` : '').padEnd(10) + printable(line));
+  }
+}
+
+function addShow(jobs: Command): void {
+  jobs
+    .command('show <id>')
+    .description('show a job with its data, and its result or its error and stack')
+    .option('--key <key>', 'show the newest job with this key; <id> is then the name of its queue')
+    .addHelpText(
+      'after',
+      `
+Exit code: 1 if there is no such job.
+${examples('holdfast jobs show mails:1798513200000', 'holdfast jobs show mails --key welcome/7')}`,
+    )
+    .action(async (id: string, { key }: { key?: string }, command: Command) => {
+      if (id.includes(':') === (key !== undefined))
+        throw usageError('give either an id from `holdfast jobs list`, or a queue and --key KEY');
+      await withClient(command, async ({ client, options: { format } }) => {
+        const job = await (key === undefined
+          ? client.jobs.get(id)
+          : client.jobs.queue(id).get(key));
+        const what = key === undefined ? id : `with the key '${key}' in queue ${id}`;
+        const hint = 'A finished job is kept only if its workers set `keep.done`';
+        if (job === undefined) throw rejected('not-found', `there is no job ${what}. ${hint}`);
+        (format === 'json' ? printJson : printJob)(job);
+      });
     });
 }
 
@@ -142,18 +193,22 @@ export function addJobCommands(program: Command): void {
       'after',
       `
 Times are local. NOTE is "dormant" for a schedule that no running process declares. It is
-"withheld" while jobs that may have ended a process wait for a missing voter: start that voter, or
-accept the risk with retry or run.
+"withheld" while a job that has lost two processes waits five minutes longer, since one more loss
+would cost the majority: start the missing voter, or a worker in a client. It also counts runs that
+are "overdue" after their default timeout, kept jobs that are "done", and "expired" dead letters.
 ${examples('holdfast jobs', 'holdfast jobs list mails --state dead', 'holdfast jobs run report')}`,
     )
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
         const queues = await client.jobs.queues();
+        // `queues` accepts a caller who may only add jobs, but `list` rejects it.
+        if (queues.length === 0) await client.jobs.list({ limit: 1 });
         if (format === 'json') printJson(queues);
         else printText(table([...COLUMNS, 'note'], queues.map(rowOf)));
       });
     });
   addList(jobs);
+  addShow(jobs);
   addSettlement(jobs, 'retry');
   addSettlement(jobs, 'discard');
   addRun(jobs);

@@ -111,7 +111,8 @@ export interface HttpNode {
   /** The cluster's level. */
   level(): number;
   metrics(): readonly Metric[];
-  status(): StatusReport;
+  /** With a login, it names only the nearly reached limits which that login may see. */
+  status(login?: number): StatusReport;
   /** Fetches the status of all members, including this node. */
   members(): Promise<readonly MemberReport[]>;
   /**

@@ -77,6 +77,7 @@ function namedFields(named: Subject | RegistryQuery): string {
   if ('machine' in named) json += `,"machines":[${nameJson(named.machine)}]`;
   if ('queue' in named) json += `,"queues":[${textJson(named.queue)}]`;
   if ('job' in named) json += `,"job":${textJson(named.job)}`;
+  if ('jobKey' in named) json += `,"jobKey":${textJson(named.jobKey)}`;
   if ('key' in named) json += `,"keys":[${nameJson(named.key)}]`;
   // `name` is a lock's name. It is logged as a key, since a lock is named after the key it
   // protects.

@@ -26,9 +26,23 @@ export function jobMetrics(view: RegistryView, now = 0): readonly Metric[] {
   };
   const counts = (label: string, fields: typeof STATES | typeof OUTCOMES): Sample[] =>
     fields.flatMap((field) => samples((queue) => queue[field], sum, { [label]: field }));
+  const count = (field: 'done' | 'overdue' | 'expired'): Sample[] =>
+    samples((queue) => queue[field], sum);
   const age = (date = now): number => Math.max(0, now - date) / 1000;
   return [
     gauge('holdfast_jobs', 'Jobs that are waiting, running or dead.', counts('state', STATES)),
+    gauge('holdfast_jobs_done', 'Finished jobs that are still kept.', count('done')),
+    gauge(
+      'holdfast_jobs_overdue',
+      'Runs that continue after their default timeout.',
+      count('overdue'),
+    ),
+    {
+      name: 'holdfast_jobs_expired_total',
+      help: 'Dead letters that have expired, in the whole cluster.',
+      type: 'counter',
+      samples: count('expired'),
+    },
     {
       name: 'holdfast_job_attempts_total',
       help: 'Attempts that succeeded or failed, in the whole cluster.',

@@ -11,6 +11,7 @@ export interface Subject {
   /** `*` for a list of all queues. */
   readonly queue?: string;
   readonly job?: string;
+  readonly jobKey?: string;
   /** A key, or the name of a lock: a lock is named after the key that it protects. */
   readonly key?: ByteString;
   readonly session?: SessionId;
@@ -21,10 +22,13 @@ export function jobRequestOf(request: object): (Subject & { type: string }) | un
   const { type: kind, machine, body } = request as Partial<MachineRequest>;
   if (kind !== 'machine' || machine !== JOBS) return undefined;
   try {
-    const { type: given, queue = '*', id } = parse(body!);
+    const { type: given, queue = '*', id, key } = parse(body!);
     const fields = jobRequestFields(text(given, 'type'));
     if (fields === undefined) return { type: 'jobs' };
-    const type = `jobs.${given as string}`;
+    // The names are those of the API, where a method takes an id or a key.
+    const type = `jobs.${(given as string).replace(/Keyed$/, '')}`;
+    if ((given as string).endsWith('Keyed'))
+      return { type, queue: text(queue, 'queue'), jobKey: text(key, 'key') };
     if ('queue' in fields) return { type, queue: text(queue, 'queue') };
     if (!('id' in fields)) return { type };
     const job = text(id, 'id');

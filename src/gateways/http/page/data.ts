@@ -393,5 +393,6 @@ interface QueueView extends Readonly<Record<'waiting' | 'running' | 'dead' | 'wo
   readonly name: string;
   readonly lastSuccess?: number | undefined;
   readonly isWithheld: boolean;
+  readonly overdue: number;
   readonly schedule?: { readonly cron: string; readonly next?: number | undefined } | undefined;
 }

@@ -112,7 +112,8 @@ function nodesHeadline(view: ClusterView): Headline {
   if (nearLimits.length > 0) {
     const sentence =
       `${nearLimits.map(lineText).join(', ')}. Requests beyond a limit are rejected. Raise that ` +
-      'of a user with "holdfast user limit", and that of a prefix with "holdfast quota set".';
+      'of a user with "holdfast user limit", and that of a prefix with "holdfast quota set". ' +
+      'Work off a queue, or discard its dead letters.';
     return { severity: 'warn', title: 'Some limits are nearly reached', sentence };
   }
   const title =

@@ -281,12 +281,13 @@ async function loadQueues(): Promise<ListPage<Entry>> {
   const items = queues.map((queue): Entry => {
     const { name, schedule, lastSuccess, waiting, running, dead, workers } = queue;
     const idle = schedule === undefined ? 'no worker' : 'dormant';
-    const note = queue.isWithheld ? 'withheld' : workers === 0 ? idle : '';
+    const trouble = queue.isWithheld ? 'withheld' : queue.overdue > 0 ? 'overdue' : '';
+    const note = trouble || (workers === 0 ? idle : '');
     const next = schedule?.next === undefined ? '' : `in ${durationText(schedule.next - now)}`;
     const last = lastSuccess === undefined ? '' : agoText(lastSuccess, now);
     const counts = [waiting, running, dead].map(countText);
     const cells = [name, lineText(schedule?.cron ?? ''), note || next, last, ...counts];
-    return { id: name, tone: dead > 0 || queue.isWithheld ? 'failing' : '', cells: () => cells };
+    return { id: name, tone: dead > 0 || trouble ? 'failing' : '', cells: () => cells };
   });
   return { items, next: undefined, count: items.length };
 }

@@ -17,6 +17,9 @@ export interface MachineItem {
   readonly note?: string | undefined;
   readonly attempts?: number | undefined;
   readonly error?: string | undefined;
+  readonly stack?: string | undefined;
+  /** The beginning of a finished job's result, as JSON. */
+  readonly result?: string | undefined;
   /** The size of a property that is not sent inline. Its content requires another request. */
   readonly bytes?: number | undefined;
   readonly entries?: number | undefined;

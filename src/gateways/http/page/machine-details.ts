@@ -22,6 +22,7 @@ const PARTS = {
     { part: 'dead', label: 'Dead letters', when: 'failed' },
     { part: 'waiting', label: 'Waiting', when: 'due' },
     { part: 'running', label: 'Running', when: 'due' },
+    { part: 'done', label: 'Done', when: 'finished' },
   ],
 } as const;
 
@@ -97,7 +98,8 @@ export class MachineDetails implements Details {
     ];
   }
 
-  #item({ id, text, at, note, attempts = 0, error, bytes, entries }: MachineItem): Child {
+  #item(item: MachineItem): Child {
+    const { id, text, at, note, attempts = 0, error, stack, result, bytes, entries } = item;
     const { part } = this.#choice;
     const { when } = PARTS[this.#kind].find((one) => one.part === part)!;
     const facts = [
@@ -127,6 +129,8 @@ export class MachineDetails implements Details {
       h('span', { class: 'more' }, facts.filter((fact) => fact !== '').join(', ')),
       h('code', {}, lineText(text)),
       h('p', { class: 'problem' }, lineText(error ?? '')),
+      h('p', {}, ...(result === undefined ? [] : ['Result: ', h('code', {}, lineText(result))])),
+      h('code', { class: 'stack' }, stack?.split('\n').map(lineText).join('\n') ?? ''),
     );
   }
 

@@ -58,6 +58,9 @@ dialog dl {
 .items code {
   font: 12.5px/1.5 var(--mono-font);
 }
+.items .stack {
+  white-space: pre-wrap;
+}
 .at-machines .details > p {
   margin-top: 8px;
 }

@@ -28,7 +28,7 @@ export class ClusterWatch {
    * Builds the response of `GET /ui/cluster`. `socket` is the connection of the requesting page.
    */
   async view(socket: Socket, principal: Principal): Promise<ClusterView> {
-    const own = this.#node.status();
+    const own = this.#node.status(principal.login);
     const reports = await this.#node.members();
     for (const id of this.#known.keys()) {
       if (!reports.some((report) => report.id === id)) this.#known.delete(id);
@@ -52,9 +52,7 @@ export class ClusterWatch {
       ...(own.leader === '' ? {} : { leader: own.leader }),
       ...(own.removed === true ? { removed: true } : {}),
       ...(sessionUse === undefined ? {} : { sessionUse }),
-      ...(own.nearLimits === undefined || !principal.seesSessions
-        ? {}
-        : { nearLimits: own.nearLimits }),
+      ...(own.nearLimits === undefined ? {} : { nearLimits: own.nearLimits }),
       ...this.#machines(own),
       ...(queues.length > 0 && { queues }),
       nodes: reports.map((report) => ({

@@ -1,5 +1,5 @@
 /** Shows what one state machine or queue holds, and retries or discards its dead letters. */
-import type { JobState } from '../../../client/api/jobs.ts';
+import type { FoundJob } from '../../../client/api/jobs.ts';
 import type { Page, PageRequest } from '../../../client/machines/inspection.ts';
 import { inspectorOf, type MachineInspector } from '../../../client/machines/inspector.ts';
 import type { PageRegistry } from '../http-node.ts';
@@ -69,12 +69,17 @@ export async function queueView(
   query: URLSearchParams,
 ): Promise<MachineItemsView> {
   const [queue, after] = [query.get('queue') ?? '', query.get('after') ?? undefined];
-  const [state, limit] = [(query.get('part') ?? 'dead') as JobState, limitIn(query)];
+  const [state, limit] = [(query.get('part') ?? 'dead') as FoundJob['state'], limitIn(query)];
   const found = [...(await jobs.list({ ...LOCAL, queue, state, after, limit: limit + 1 }))];
   const more = found.splice(limit).length > 0 && { next: found.at(-1)!.cursor };
-  return viewOf({ items: found, ...more }, ({ id, data, due, worker, attempt, error }) => {
-    const attempts = state === 'running' ? attempt - 1 : attempt;
-    return { id, text: textOf(data), at: due, note: worker, attempts, error };
+  return viewOf({ items: found, ...more }, (job) => {
+    const { id, data, due, key, rule, worker, attempt, error, stack, result } = job;
+    const attempts = state === 'running' || state === 'done' ? attempt - 1 : attempt;
+    const repeats = rule && `${rule.cron} ${rule.timeZone}`;
+    const facts = [key && `key ${key}`, repeats, worker, job.isOverdue && 'overdue'];
+    const note = facts.filter(Boolean).join(', ') || undefined;
+    const ending = { error, stack, result: textOf(result) || undefined };
+    return { id, text: textOf(data), at: due, note, attempts, ...ending };
   });
 }
 
