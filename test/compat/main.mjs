@@ -25,6 +25,7 @@ const parts = [
   ...fixtures.map((release) => [`data/${release}`, 'data/check.mjs', release]),
   ['cli', 'cli/main.mjs'],
   ['api/jobs', 'api/jobs.mjs'],
+  ['api/job-keys', 'api/job-keys.mjs'],
   ['cli/one-node', 'cli/one-node.mjs'],
   ['cli/access', 'cli/access.mjs'],
   ['api/conformance', 'api/conformance.mjs'],

@@ -51,6 +51,18 @@ await check('jobs retry, jobs discard', async () => {
   equal((await jobs.list({ queue: 'mails' })).length, 1);
 });
 
+await check('jobs show, jobs list --state done', async () => {
+  const sums = jobs.queue('sums');
+  sums.work(([a, b]) => a + b, { keep: { done: '1h' } });
+  const { id } = await sums.add([1, 2], { key: 'k' });
+  await until('a result', async () => (await jobs.get(id)).state === 'done');
+  const job = await shown('jobs show', ` ${id}`);
+  deepEqual([job.state, job.data, job.result], ['done', [1, 2], 3]);
+  deepEqual(await shown('jobs show', ' sums --key k'), job);
+  match(await holdfast('jobs list sums --state done'), /\t3$/m);
+  equal(errorOf(await holdfastFails(1, 'jobs show sums:1 -w json')).code, 'not-found');
+});
+
 await check('auth, and role grant --kind queues', async () => {
   writeFileSync(join(directory, 'ops.txt'), 'the password of ops\n', { mode: 0o600 });
   await node.registry.access.addUser('ops', { password: 'the password of ops', roles: ['root'] });

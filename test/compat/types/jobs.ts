@@ -77,3 +77,31 @@ const store = new hf.MemoryLogStore();
 await hf.Holdfast.start({ id: 'a', listen: 'a:1', store, shutdown });
 await hf.Holdfast.start({ discover: 'local:7521-7529', create: 'true', store, shutdown: true });
 node.onShutdown(() => Promise.resolve());
+
+// The type of a page must not depend on the cursor, or the compiler finds a cycle in this loop.
+for (let after: string | undefined; ; ) {
+  const listed = await jobs.list({ state: 'dead', after });
+  if (listed.length === 0) break;
+  after = listed.at(-1)?.cursor;
+}
+
+const keep: hc.KeepOptions = { done: '1h', dead: '14d' };
+const handler: hc.JobHandler = mails.work((_data, run) => is<string | undefined>(run.key), {
+  retryFor: '3d',
+  keep,
+  onError(_error, run) {
+    is<hc.FailedRun<{ copies: number }>>(run);
+    is<readonly [number, boolean]>([run.data.copies, run.isLast]);
+  },
+});
+is<Promise<void>>(handler.stop({ drain: '1s' }));
+is<AsyncDisposable>(jobs.cron('report', { cron: '@daily', retryFor: '6h', keep }, () => 1));
+await mails.add({ to: 'ada' }, { key: 'k', replace: true, cron: '@daily', timeZone: 'UTC' });
+await mails.add({ to: 'ada' }, { traceparent: null });
+const found: hc.FoundJob = (await mails.get('k', call)) ?? (await jobs.get(one.id, call))!;
+is<readonly unknown[]>([found.state === 'done', found.result]);
+is<readonly [string | undefined, boolean | undefined]>([found.stack, found.isOverdue]);
+is<hc.RepeatRule | undefined>(found.rule);
+is<unknown>((await jobs.list({ state: 'done' }))[0]?.result);
+is<boolean>(await mails.discard('k', call));
+is<readonly number[]>([queue.done, queue.overdue, queue.expired]);
