@@ -224,10 +224,11 @@ export interface Jobs {
   queue<In = unknown, Out = In>(name: string, options?: QueueOptions<In, Out>): JobQueue<In, Out>;
   /** Returns the job with this id. */
   get(id: string, options?: ReadOptions): Promise<FoundJob | undefined>;
-  /** Lists jobs, by queue and state. Rejects a caller who may read no queue. */
-  list<State extends JobState | 'done' = JobState>(
-    options?: ListJobsOptions<State>,
-  ): Promise<readonly JobDetails<unknown, State | JobState>[]>;
+  /**
+   * Lists jobs, by queue and state. Rejects a caller who may read no queue. Finished jobs are
+   * listed only for `state: 'done'`, and are then of the type `FoundJob`.
+   */
+  list(options?: ListJobsOptions<JobState | 'done'>): Promise<readonly JobDetails[]>;
   /** Returns the counts of all queues and schedules that the caller may read. */
   queues(options?: ReadOptions): Promise<readonly QueueDetails[]>;
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;

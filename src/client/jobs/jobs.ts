@@ -135,9 +135,7 @@ export class ClientJobs implements Jobs {
     return job === null ? undefined : foundJob(job);
   }
 
-  async list<State extends JobState | 'done' = JobState>(
-    options: ListJobsOptions<State> = {},
-  ): Promise<readonly JobDetails<unknown, State | JobState>[]> {
+  async list(options: ListJobsOptions<JobState | 'done'> = {}): Promise<readonly JobDetails[]> {
     checkKnownOptions('jobs.list', options, LIST_NAMES);
     const { queue, state, limit = DEFAULT_LIST_LIMIT, after, ...read } = options;
     if (queue !== undefined) checkName(queue);
@@ -151,7 +149,7 @@ export class ClientJobs implements Jobs {
         read,
       );
       for (const job of jobs) all.push(foundJob(job));
-      if (!hasMore || all.length >= limit) return all as JobDetails<unknown, State>[];
+      if (!hasMore || all.length >= limit) return all as JobDetails[];
     }
   }
 

@@ -79,11 +79,13 @@ await hf.Holdfast.start({ discover: 'local:7521-7529', create: 'true', store, sh
 node.onShutdown(() => Promise.resolve());
 
 // The type of a page must not depend on the cursor, or the compiler finds a cycle in this loop.
-for (let after: string | undefined; ; ) {
+for (let after: string | undefined = undefined; ;) {
   const listed = await jobs.list({ state: 'dead', after });
   if (listed.length === 0) break;
   after = listed.at(-1)?.cursor;
 }
+
+is<hc.JobState>(some<Awaited<ReturnType<hc.Jobs['list']>>>()[0]!.state);
 
 const keep: hc.KeepOptions = { done: '1h', dead: '14d' };
 const handler: hc.JobHandler = mails.work((_data, run) => is<string | undefined>(run.key), {
