@@ -218,6 +218,10 @@ test('[JOB-15] a role reaches only its queues', async (t) => {
   await assert.rejects(jobs.discard(id), denied);
   const add = await jobs.queue('bills').op(1);
   await assert.rejects(registry.txn().then(add).commit(), denied);
+  await assert.rejects(jobs.get(id), denied);
+  await assert.rejects(jobs.queue('bills').get('k'), denied);
+  await assert.rejects(jobs.queue('bills').discard('k'), denied);
+  await assert.rejects(jobs.queue('bills').add(1, { key: 'k', replace: true }), denied);
   await jobs.queue('logs').add(1);
   const seen: unknown[] = [];
   for (const name of ['bills', 'logs', 'mail/out'])
@@ -247,4 +251,79 @@ test('[JOB-17] jobs that are declared below their level begin when it rises', as
   await assert.rejects(node.jobs.queue('q').op(1), early);
   await node.raiseLevel();
   await until('a run', () => runs > 0);
+});
+
+test('[JOB-36] a caller who may read no queue gets an error, not an empty list', async (t) => {
+  warningsOf(t);
+  await using node = await startOne({ log: () => undefined });
+  const { access } = node.registry;
+  const password = 'a long password';
+  await access.addRole('producer');
+  await access.grant('producer', { kind: 'queues', key: 'q', to: 'write' });
+  const roles = { root: ['root'], producer: ['producer'], nobody: [] };
+  for (const [user, own] of Object.entries(roles))
+    await access.addUser(user, { password, roles: own });
+  await access.close();
+  const outcomes = [];
+  for (const user of [undefined, 'nobody', 'producer', 'root']) {
+    await using client = await connect({
+      endpoints: [node.address],
+      ...(user && { user, password }),
+    });
+    const calls = [client.jobs.list(), client.jobs.queues()];
+    outcomes.push(
+      (
+        await Promise.all(
+          calls.map((one) =>
+            one.then(
+              () => 'ok',
+              ({ code }) => code,
+            ),
+          ),
+        )
+      ).join(),
+    );
+  }
+  assert.deepEqual(outcomes, [
+    'not-logged-in,not-logged-in',
+    'denied,denied',
+    'denied,ok',
+    'ok,ok',
+  ]);
+});
+
+test('[JOB-25] a handler that outlives its session is done when it returns', async (t) => {
+  warningsOf(t);
+  await using node = await startOne({ registry: { sessionTtl: '1s' } });
+  const finishes: (() => void)[] = [];
+  const queue = node.jobs.queue('q');
+  queue.work(() => new Promise<void>((resolve) => finishes.push(resolve)), {
+    keep: { done: '1h' },
+  });
+  const { id } = await queue.add(1);
+  await until('a run', () => finishes.length === 1);
+  const session = (await node.registry.sessions()).find(({ label }) => label === 'jobs');
+  await node.registry.closeSession(session!.id);
+  await until('the loss', async () => (await node.jobs.get(id))?.state === 'waiting');
+  finishes[0]!();
+  await until('the success', async () => (await node.jobs.get(id))?.state === 'done');
+  assert.equal(finishes.length, 1);
+});
+
+test('[JOB-27] replacements that are not awaited keep their order, also in a transaction', async (t) => {
+  warningsOf(t);
+  await using node = await startOne();
+  await using client = await connect({ endpoints: [node.address] });
+  const queue = client.jobs.queue<number>('q');
+  const options = { key: 'k', replace: true };
+  await Promise.all(Array.from({ length: 50 }, (_, i) => queue.add(i, options)));
+  assert.equal((await queue.get('k'))?.data, 49);
+  await client.registry
+    .txn()
+    .then(await queue.op(50, options))
+    .commit();
+  assert.deepEqual(
+    (await client.jobs.list()).map(({ data }) => data),
+    [50],
+  );
 });
