@@ -194,6 +194,7 @@ class FakeHost implements JobsHost {
         limit: 'maxStateBytes',
         fits: () => true,
         maxResultBytes: () => Infinity,
+        isOnHold: () => false,
         denial: () => undefined,
         ttlOf: () => 1,
         wake: (queue, event) => this.#events.emit(queue, event),

@@ -51,7 +51,7 @@ export interface Job {
   readonly rule?: RepeatRule | undefined;
   /** Its repetition was discarded during this run, which gets no retry. */
   readonly isDiscarded?: true | undefined;
-  /** An earlier date of its rule has lost two processes, and none has succeeded since. */
+  /** The majority was lost while it ran, or an earlier date of its rule has lost two processes. */
   readonly isSuspect?: true | undefined;
 }
 
@@ -181,11 +181,4 @@ export function declarers(state: JobsState, queue: string): readonly [Worker, Jo
   return Array.from(state.policies.range({ prefix: [queue] }))
     .map(([[, session], policy]): [Worker, JobPolicy] => [state.workers.get(session)!, policy])
     .filter(([worker]) => worker.isLeaving !== true);
-}
-
-/** Whether a voter is missing, or a queue has a worker that the majority does not need. */
-export function sparesVoters(state: JobsState, queue: string): boolean {
-  const { missing, needed } = state.voters;
-  if (missing.length > 0) return true;
-  return declarers(state, queue).some(([{ node }]) => !needed.includes(node));
 }

@@ -3,7 +3,7 @@
  * suspect a whole queue after one loss. `turns.ts` has the present rules.
  */
 import type { Queues } from './queues.ts';
-import { firstIn, jobsIn, Lane, sparesVoters, type Job, type JobsState } from './state.ts';
+import { declarers, firstIn, jobsIn, Lane, type Job, type JobsState } from './state.ts';
 
 /** Jobs that have lost a run begin one after another, at most this far apart. */
 const TRIAL_MS = 5_000;
@@ -58,4 +58,11 @@ export function isQueueSuspect(state: JobsState, name: string): boolean {
   const { suspectAt, waiting, running } = state.queues.get(name)!;
   if (suspectAt !== undefined && waiting + running > 0) return true;
   return firstIn(state, name, Lane.lost) !== undefined && sparesVoters(state, name);
+}
+
+/** Whether a voter is missing, or a queue has a worker that the majority does not need. */
+function sparesVoters(state: JobsState, queue: string): boolean {
+  const { missing, needed } = state.voters;
+  if (missing.length > 0) return true;
+  return declarers(state, queue).some(([{ node }]) => !needed.includes(node));
 }

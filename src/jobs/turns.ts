@@ -1,8 +1,7 @@
 /** Which job of a queue runs next, and from when on. */
 import { LAST_DATE } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
-import { isSuspect, jobsIn, Lane, sparesVoters } from './state.ts';
-import type { Job, JobsState } from './state.ts';
+import { isSuspect, jobsIn, Lane, type Job, type JobsState } from './state.ts';
 import { turnsOfLevel5 } from './suspicion.ts';
 
 /** How much longer a suspect job waits before a voter that the majority needs takes it. */
@@ -25,7 +24,7 @@ export function nextJob(queues: Queues, name: string, worker: 'own' | 'any'): Tu
   let next = fresh && { job: fresh, at: fresh.at };
   if (isOwn && isRepeating(queues)) return next;
   for (const job of repeats) {
-    const isWithheld = isNeeded && isSuspect(job) && mayLoseMajority(state, name);
+    const isWithheld = isNeeded && isSuspect(job);
     const at = job.at + (isWithheld ? WITHHELD_MS : 0);
     if (at <= (next?.at ?? Infinity)) next = { job, at };
     if (!isWithheld) break;
@@ -43,13 +42,8 @@ export function isRepeating({ state, call }: Queues): boolean {
   return job?.lane === Lane.running && job.at === call.session;
 }
 
-/** For the only voter and worker of a cluster, waiting would gain nothing. */
-function mayLoseMajority(state: JobsState, name: string): boolean {
-  return state.voters.needed.length > 1 || sparesVoters(state, name);
-}
-
 export function hasWithheldJob(state: JobsState, name: string): boolean {
-  return mayLoseMajority(state, name) && Array.from(jobsIn(state, name, Lane.lost)).some(isSuspect);
+  return Array.from(jobsIn(state, name, Lane.lost)).some(isSuspect);
 }
 
 const dateOf = ({ number }: Job): number => (number > LAST_DATE ? number / 1000 : number);

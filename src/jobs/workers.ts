@@ -132,6 +132,7 @@ function postpone(queues: Queues, session: number, ids: readonly string[]): void
 
 function remove(queues: Queues, session: number, worker: Worker): void {
   const { state, date } = queues;
+  const isRecovered = queues.has('isolatedRepeats') && queues.call.isOnHold();
   leave(queues, session, false);
   for (const name of worker.queues) {
     const { attempts, lostRuns, lostDelayMs } = state.policies.get([name, session])!;
@@ -141,7 +142,9 @@ function remove(queues: Queues, session: number, worker: Worker): void {
     for (const job of Array.from(jobsIn(state, name, Lane.running, session))) {
       const lost = job.lost + 1;
       const isLast = job.attempt >= attempts || lost >= lostRuns;
-      fail(queues, job, { error, retryAt: isLast ? undefined : retryAt, lost });
+      // A recovery has left a single copy of the data, and this job may be the cause.
+      const blamed = isRecovered ? { ...job, isSuspect: true as const } : job;
+      fail(queues, blamed, { error, retryAt: isLast ? undefined : retryAt, lost });
       // Its slot of `limit` is free.
       queues.wake(name);
     }

@@ -30,6 +30,8 @@ export interface JobsCall {
   fits(bytes: number): boolean;
   /** The size of the largest result that can be cached for retries now. */
   maxResultBytes(): number;
+  /** Whether the cluster has just been recovered. */
+  isOnHold(): boolean;
   readonly denial: QueuePermission;
   /** Returns the TTL of a session in ms; undefined if it has ended. */
   ttlOf(session: number): number | undefined;

@@ -15,6 +15,8 @@ import { partnersOf, recoveryBlocker, survivorGap } from './recovery-rule.ts';
 const OWN_FAULT_MS = 10_000;
 /** And for one that waits for silent addresses. Those of ended replicas are gone by then. */
 const SILENCE_MS = 45_000;
+/** The longest wait of a spare for members whose containers restart, and are unlisted meanwhile. */
+const RESTART_MS = 75_000;
 
 export interface InitiativeParts {
   readonly settings: ReplicaSettings;
@@ -30,9 +32,11 @@ export class Initiative {
   readonly #abstention = new Abstention();
   /** Since when nothing has kept this replica from acting; Infinity while something does. */
   #unblockedSinceMs = Infinity;
+  #ledAtMs: number;
 
   constructor(parts: InitiativeParts) {
     this.#parts = parts;
+    this.#ledAtMs = this.#nowMs;
     // While its port was closed, the others may have recovered the cluster.
     if (parts.cluster.isSurveying && parts.cluster.mayRecover) this.#absence.doubt(this.#nowMs);
   }
@@ -43,7 +47,7 @@ export class Initiative {
 
   tick(hasLeader: boolean): void {
     this.#absence.tick(this.#nowMs, hasLeader);
-    if (hasLeader) this.#unblockedSinceMs = Infinity;
+    if (hasLeader) [this.#unblockedSinceMs, this.#ledAtMs] = [Infinity, this.#nowMs];
   }
 
   /** What the other replicas may expect of this one. */
@@ -100,7 +104,10 @@ export class Initiative {
     else this.#abstention.hindered(view.nowMs, OWN_FAULT_MS);
     const outage = recoveryBlocker(view);
     const blocker = outage ? leaderless(outage) : this.#ownBlocker(isAble);
-    if (this.#isUnblocked(blocker, SETTLE_MS)) this.#goOnAlone(own.stance);
+    // A recovery by a spare keeps nothing, and the members that return would give up their data.
+    const patienceMs = cluster.hasData ? 0 : Math.min(view.vacantAfterMs ?? 0, RESTART_MS);
+    const forMs = view.nowMs - this.#ledAtMs < patienceMs ? Infinity : SETTLE_MS;
+    if (this.#isUnblocked(blocker, forMs)) this.#goOnAlone(own.stance);
     return blocker ?? leaderless({ type: 'recovers', address: own.address });
   }
 

@@ -63,15 +63,17 @@ test('[JOB-13] after its second loss, needed voters leave that job alone for fiv
   assert.deepEqual(rig.claim(9, PATIENT), [poison], 'the majority does not need this worker');
 });
 
-test('[JOB-13] the only voter and worker of a cluster waits for nobody', () => {
+test('[JOB-13] a job that ran when the majority was lost waits for more voters', () => {
   const rig = new Rig();
   const id = rig.add();
-  for (const session of [1, 2, 3]) {
-    assert.deepEqual(rig.claim(session, PATIENT), [id]);
-    rig.closed.add(session);
-    rig.sweep({ missing: [], needed: [`n${session + 1}`] });
-    rig.date += 30_000;
-  }
+  rig.claim(1);
+  rig.closed.add(1);
+  rig.isOnHold = true;
+  rig.sweep({ missing: [], needed: ['n2'] });
+  rig.date += 30_000;
+  assert.deepEqual(rig.sync(2), { runs: [], nextInMs: 300_000 });
+  rig.sweep();
+  assert.deepEqual(rig.claim(rig.woken.at(-1)!), [id]);
 });
 
 test('[JOB-13] a date that has lost two processes delays the next ones until a success', () => {

@@ -57,8 +57,14 @@ export function listed(log: Recorder): readonly JobDetails[] {
   return (parse(response.payload) as { jobs: JobDetails[] }).jobs;
 }
 
+/** By session, the last policy that a scenario has named. Another one would replace it. */
+const policies = new Map<SessionId, object>();
+
 export function claim(log: Recorder, session: SessionId, more: object = {}): JobClaims {
-  return (run(log, sync(session, { wants: [want(more)] }), session) as JobClaims[])[0]!;
+  const { policy = policies.get(session) ?? POLICY } = more as { policy?: object };
+  policies.set(session, policy);
+  const wants = [want({ ...more, policy })];
+  return (run(log, sync(session, { wants }), session) as JobClaims[])[0]!;
 }
 
 /** Reports the same end for all these runs. `how` is the outcome, with a delay and an error. */
@@ -73,6 +79,7 @@ export function end(
 
 /** Sets the leader's clock to `DATE`, and opens two sessions. */
 export function begin(log: Recorder): [SessionId, SessionId] {
+  policies.clear();
   log.note(DATE);
   return [log.session(), log.session()];
 }

@@ -1,4 +1,4 @@
-/** A survivor acts only on the stance for which it was chosen. */
+/** When a survivor goes on alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Initiative, type InitiativeParts } from '../../src/replica/initiative.ts';
@@ -57,4 +57,25 @@ function actions(overtakenAtMs: number): string[] {
 test('[REPLICA-77] a survivor that learns late that it lacks writes does not go on', () => {
   assert.deepEqual(actions(Infinity), ['soleVoter']);
   assert.deepEqual(actions(3_000), []);
+});
+
+test('[REPLICA-123] a spare waits for as long as members may restart on their disks', () => {
+  const recoversAtMs = (vacantAfterMs: number): number => {
+    let [nowMs, recoveries] = [0, 0];
+    const listing = { discovered: ['p:1'], isGone: () => true };
+    const initiative = new Initiative({
+      settings: { id: 'p', address: 'p:1', isEphemeral: true, vacantAfterMs },
+      environment: { now: () => nowMs },
+      slot: { status: () => undefined },
+      search: { listing, neighbors: { all: () => [], responses: () => [] } },
+      cluster: { hasCluster: true, hasData: false, mayRecover: true, recover: () => recoveries++ },
+    } as unknown as InitiativeParts);
+    const own = { id: 'p', address: 'p:1', startId: 'p', known: [], clusterId: CLUSTER };
+    for (; ; nowMs += 1_000) {
+      initiative.tick(nowMs <= 100_000);
+      if (nowMs > 100_000) initiative.recoverIfDue({ ...own, hasCluster: true }, true);
+      if (recoveries > 0 || nowMs > 900_000) return nowMs - 100_000;
+    }
+  };
+  assert.deepEqual([10_000, 75_000, 360_000].map(recoversAtMs), [10_000, 75_000, 75_000]);
 });

@@ -6,6 +6,7 @@ import type { ExecutionContext } from '../execution-context.ts';
 import type { HostedJobs, JobsCall, QueuePermission, QueueUse } from '../hosted-jobs.ts';
 import { RejectedCall } from '../hosted-machines.ts';
 import { JOBS_SHARE, MACHINES_SHARE } from '../memory-budget.ts';
+import { isOnHold } from '../recovery-hold.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 import { JOBS, QUEUE_PREFIX } from '../schema/job-types.ts';
 import type { RegistryError } from '../schema/types.ts';
@@ -51,6 +52,7 @@ export function jobsCall(
     limit: maxBytes === limits.maxMachineBytes ? 'maxMachineBytes' : 'maxStateBytes',
     fits: (bytes) => bytes <= budget.freeBytes(MACHINES_SHARE),
     maxResultBytes: () => budget.maxResultBytes,
+    isOnHold: () => isOnHold(state),
     denial: queuePermission(state, login),
     ttlOf: (id) => state.store.sessions.get(id as SessionId)?.ttlMs,
     wake: (queue, worker) => open.events.replace(QUEUE_PREFIX + queue, String(worker)),

@@ -243,7 +243,7 @@ export interface QueueDetails {
   readonly firstDue?: number | undefined;
   /** The number of processes that have a handler for it. */
   readonly workers: number;
-  /** A job that has lost two processes is delayed, since the majority needs all its workers. */
+  /** A job that may have ended processes is delayed, since the majority needs all its workers. */
   readonly isWithheld: boolean;
   readonly schedule?: ScheduleDetails | undefined;
 }

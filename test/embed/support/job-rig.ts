@@ -17,6 +17,7 @@ const COMPLETE = { missing: [], needed: [] };
 export class Rig {
   machine: JobsMachine = new JobsMachine();
   level: number;
+  isOnHold = false;
   date = 1_900_000_000_000;
   maxBytes: number = Infinity;
   limit: JobsCall['limit'] = 'maxStateBytes';
@@ -51,6 +52,7 @@ export class Rig {
         limit: this.limit,
         fits: (bytes) => bytes <= this.freeBytes,
         maxResultBytes: () => Infinity,
+        isOnHold: () => this.isOnHold,
         denial: () => undefined,
         ttlOf: (id) => (id === 0 || this.closed.has(id) ? undefined : 15_000),
         wake: (_, worker) => this.woken.push(worker),

@@ -5,6 +5,7 @@ import { COLLECTIONS } from './collections.ts';
 import { DENIALS } from './denials.ts';
 import { GENERATED } from './generated.ts';
 import { INTERACTIONS } from './interactions.ts';
+import { JOB_HANDLES } from './job-handles.ts';
 import { JOB_EDGES } from './job-limits.ts';
 import { JOBS } from './jobs.ts';
 import { KEYS } from './keys.ts';
@@ -39,5 +40,5 @@ const REGISTRY: readonly Scenario[] = [
 
 export const SCENARIOS: Readonly<Record<Part, readonly Scenario[]>> = {
   level: REGISTRY,
-  jobs: [...JOBS, ...JOB_EDGES],
+  jobs: [...JOBS, ...JOB_EDGES, ...JOB_HANDLES],
 };

@@ -146,7 +146,7 @@ function backlog(log: Recorder): void {
 /** Level 5 ignores the fields that it does not know, and later levels reject them. */
 function unknownParts(log: Recorder): void {
   const [a] = begin(log);
-  const types = ['get', 'list', 'queues', 'constructor'];
+  const types = ['get', 'getKeyed', 'list', 'queues', 'constructor'];
   log.each(types.map((type) => request({ type, id: 'q:1', limit: 1 })));
   log.each(variants(`replace constructor é${text(50)}`, [true]).map(add));
   log.send(request({ type: 'discard', id: 'q:1', key: 'k' }));
