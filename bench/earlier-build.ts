@@ -1,7 +1,7 @@
 /** The earlier build that `--compare` names: a release, or any commit for a bisection. */
 import { execFileSync } from 'node:child_process';
 import { usageError } from '../src/cli/exit.ts';
-import { buildOf, cliOf, clientEntryOf, isInHistory } from '../test/upgrade/builds.ts';
+import { buildOf, cliOf, clientEntryOf, entryOf, isInHistory } from '../test/upgrade/builds.ts';
 import { RELEASES, type Release } from '../test/upgrade/releases.ts';
 
 export interface EarlierBuild {
@@ -9,6 +9,8 @@ export interface EarlierBuild {
   readonly version: string;
   /** Its command `holdfast`. */
   readonly cli: string;
+  /** Its module `holdfast`. */
+  readonly library: string;
   /** Its module `holdfast/client`. */
   readonly client: string;
 }
@@ -25,7 +27,12 @@ export function earlierBuild(name: string): EarlierBuild {
     throw usageError(`--compare ${name}: this clone lacks it; run \`git fetch --unshallow\``);
   }
   const build = buildOf(release, 'bundled');
-  return { version: release.version, cli: cliOf(build), client: clientEntryOf(build) };
+  return {
+    version: release.version,
+    cli: cliOf(build),
+    library: entryOf(build),
+    client: clientEntryOf(build),
+  };
 }
 
 function commitNamed(name: string): Release {

@@ -71,7 +71,7 @@ const SUMMARY = { runs: '5', time: '1500ms' };
 const SUMMARY_NODE = '24';
 const SUMMARY_ROWS = 'put,get,cold,idle,large,kubernetes';
 const EARLIER_ROWS = 'put,get,locks,etcd-put';
-/** The families that can measure an earlier build: those that call `variantsOf`. */
+/** The families that can measure an earlier build. */
 const COMPARABLE_ROWS = [
   ...EARLIER_ROWS.split(','),
   'mixed',
@@ -79,6 +79,7 @@ const COMPARABLE_ROWS = [
   'values',
   'etcd-get',
   'etcd-watch',
+  'jobs',
 ];
 const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */

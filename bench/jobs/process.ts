@@ -1,4 +1,5 @@
 /** One of three processes that add and run jobs which do nothing: `node process.js JSON`. */
+import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -10,13 +11,13 @@ const IN_FLIGHT = 32;
 const IDLE_DECLARATIONS = 10;
 const DAY_MS = 86_400_000;
 
-type Add = (data: object, delayMs: number) => Promise<unknown>;
+type Actions = Partial<Record<JobsRequest['action'], (data: object) => Promise<unknown>>>;
 
 const spec: JobsSpec = JSON.parse(process.argv[2] ?? '');
 let done = 0;
 const handler = async (): Promise<void> => void done++;
 
-async function ofHoldfast({ addresses, number, directory, system }: JobsSpec): Promise<Add> {
+async function ofHoldfast({ addresses, number, directory, system }: JobsSpec): Promise<Actions> {
   const { FileLogStore, Holdfast }: typeof Library = await import(pathToFileURL(spec.library).href);
   const store = new FileLogStore({ path: join(directory, String(number)) });
   const options = { discover: addresses, listen: addresses[number]!, create: true, store };
@@ -29,23 +30,34 @@ async function ofHoldfast({ addresses, number, directory, system }: JobsSpec): P
       jobs.cron(`yearly-${i}`, '@yearly', handler);
     }
   }
-  return (data, delay) => queue.add(data, { delay });
+  let keys = 0;
+  const anyKey = (): string => `${number}/${Math.floor(Math.random() * keys)}`;
+  return {
+    add: (data) => queue.add(data, { delay: 0 }),
+    delay: (data) => queue.add(data, { delay: DAY_MS }),
+    addKeyed: (data) => queue.add(data, { delay: DAY_MS, key: `${number}/${keys++}` }),
+    get: async () => assert.ok(await queue.get(anyKey())),
+    replace: (data) => queue.add(data, { delay: DAY_MS, key: anyKey(), replace: true }),
+  };
 }
 
-async function ofBullMq({ addresses: [address = ''], directory }: JobsSpec): Promise<Add> {
+async function ofBullMq({ addresses: [address = ''], directory }: JobsSpec): Promise<Actions> {
   const { Queue, Worker } = createRequire(join(directory, 'index.js'))('bullmq');
   const connection = { host: '127.0.0.1', port: Number(address.split(':')[1]) };
   const queue = new Queue('noop', { connection });
   await new Worker('noop', handler, { connection, concurrency: CONCURRENCY }).waitUntilReady();
-  return (data, delay) => queue.add('noop', data, { delay, removeOnComplete: true });
+  return {
+    add: (data) => queue.add('noop', data, { delay: 0, removeOnComplete: true }),
+    delay: (data) => queue.add('noop', data, { delay: DAY_MS, removeOnComplete: true }),
+  };
 }
 
-const add = await (spec.system === 'bullmq' ? ofBullMq(spec) : ofHoldfast(spec));
+const actions = await (spec.system === 'bullmq' ? ofBullMq(spec) : ofHoldfast(spec));
 
-async function serve({ count, isDelayed }: JobsRequest): Promise<void> {
+async function serve({ count, action }: JobsRequest): Promise<void> {
   let left = count;
   const lane = async (): Promise<void> => {
-    while (left-- > 0) await add({ to: 'someone@example.com', left }, isDelayed ? DAY_MS : 0);
+    while (left-- > 0) await actions[action]!({ to: 'someone@example.com', left });
   };
   await Promise.all(Array.from({ length: IN_FLIGHT }, lane));
   process.send!(done);

@@ -14,6 +14,9 @@ export interface JobsSpec {
 
 export interface JobsRequest {
   readonly count: number;
-  /** Such jobs stay in the queue. */
-  readonly isDelayed: boolean;
+  /**
+   * `delay` adds jobs that stay in the queue, and `addKeyed` does so with keys. `get` and `replace`
+   * choose among those keys.
+   */
+  readonly action: 'add' | 'delay' | 'addKeyed' | 'get' | 'replace';
 }

@@ -32,7 +32,7 @@ export function changesSince(
 }
 
 function withTotal(row: Row): Row {
-  const runs = row.runs.map(({ serverMicros, clientMicros = 0 }) =>
+  const runs = row.runs.map(({ micros, serverMicros = micros, clientMicros = 0 }) =>
     serverMicros === undefined ? {} : { micros: serverMicros + clientMicros },
   );
   return { ...row, runs };

@@ -8,7 +8,7 @@ import { failover } from './failover.ts';
 import type { Family } from './family.ts';
 import { idle, idleAged } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
-import { jobs } from './jobs.ts';
+import { jobKeys, jobs } from './jobs.ts';
 import { apply, keys, memory } from './keys.ts';
 import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
@@ -37,6 +37,7 @@ export const FAMILIES: readonly Family[] = [
   inProcess,
   stateMachines,
   jobs,
+  jobKeys,
   keys,
   recovery,
   failover,
