@@ -1,5 +1,5 @@
 /** The memory of queues: how long ended jobs are kept, and when a queue is full. */
-import { MIB } from '../base/index.ts';
+import { limitFields, MIB } from '../base/index.ts';
 import { JOB_LIMITS, type QueueUse, type RejectedCall } from '../registry/index.ts';
 import { rejected } from './input.ts';
 import type { Queues } from './queues.ts';
@@ -44,7 +44,7 @@ export function dropDeadLetter(queues: Queues, job: Job): void {
   queues.remove(job);
 }
 
-/** Bounds the finished jobs of a queue to half of what it could take, and leaves the rest to keys. */
+/** Bounds the finished jobs of a queue to half of what it may take. Keys may need the rest. */
 export function trimDone(queues: Queues, name: string): void {
   for (let left: number = JOB_LIMITS.batch; left > 0; left--) {
     const { doneBytes = 0 } = queues.get(name)!;
@@ -82,6 +82,7 @@ export function queueUse(state: JobsState, spareBytes: number, freeBytes: number
   });
 }
 
+const OF_STATE = { limit: 'maxStateBytes' };
 const mib = (bytes: number): string => `${(bytes / MIB).toFixed(1)} MiB`;
 
 /** The error for a job of this many bytes. It names the limit that binds, and what fills it. */
@@ -98,7 +99,7 @@ export function queueFull(queues: Queues, name: string, bytes: number): Rejected
   if (!call.fits(bytes)) {
     const why = 'the whole state has used up its memory, and jobs stop growing before keys do';
     const remedy = `Delete keys or jobs, or ${more}`;
-    return rejected('state-full', `${full}: ${why}. ${remedy}`, { limit: 'maxStateBytes' });
+    return rejected('state-full', `${full}: ${why}. ${remedy}`, OF_STATE);
   }
   const others = Math.max(0, queues.heapBytes() - own);
   const held = `its ${waiting} waiting jobs and ${dead} dead letters take ${mib(own)}`;
@@ -108,5 +109,6 @@ export function queueFull(queues: Queues, name: string, bytes: number): Rejected
   const remedy = others > 2 * own ? 'Empty the other queues (see `holdfast jobs`)' : ownRemedy;
   const raise = call.limit === 'maxStateBytes' ? more : `raise the limit ${call.limit}`;
   const text = `${full}: ${held}. ${share} of ${mib(call.maxBytes)}. ${remedy}, or ${raise}`;
-  return rejected('state-full', text, { limit: call.limit });
+  const isOwn = call.limit === 'maxMachineBytes';
+  return rejected('state-full', text, isOwn ? limitFields(call.limit, call.maxBytes) : OF_STATE);
 }

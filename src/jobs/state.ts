@@ -106,7 +106,7 @@ export interface JobsState {
   readonly jobs: StateMap<string, Job>;
   /** JSON text by id. It is apart from `jobs`, whose entries are often replaced. */
   readonly data: StateMap<string, string>;
-  /** Ids by `queue:key`: of the job that holds the key, the blocked one, and the last that ended. */
+  /** Ids by `queue:key`: of the key's holder, the job blocked behind it, and the last to end. */
   readonly keys: StateMap<string, string>;
   readonly blockedKeys: StateMap<string, string>;
   readonly endedKeys: StateMap<string, string>;

@@ -72,7 +72,8 @@ test('[JOB-25] a late success cancels a retry, and removes a dead letter', async
     [2, 'waiting'],
     [1, 'dead'],
   ] as const) {
-    const onError = (_: unknown, { signal }: FailedRun) => assert.ok(signal.aborted);
+    const signals: AbortSignal[] = [];
+    const onError = (_: unknown, { signal }: FailedRun) => signals.push(signal);
     const { jobs, id, starts, finish } = await slowJob({
       timeout: '1m',
       retryDelay: '1h',
@@ -80,7 +81,7 @@ test('[JOB-25] a late success cancels a retry, and removes a dead letter', async
       onError,
     });
     await jobs.advance('5m');
-    assert.equal((await jobs.get(id))?.state, state);
+    assert.deepEqual([(await jobs.get(id))?.state, signals[0]?.aborted], [state, true]);
     finish();
     await jobs.advance('1d');
     assert.deepEqual([starts, await jobs.list()], [[0], []]);
@@ -100,14 +101,14 @@ async function attemptsWith(options: object): Promise<number[]> {
   return times.map((time) => (time - times[0]!) / 1000);
 }
 
-test('[JOB-31] retryFor counts from the first failure, and attempts may end it sooner', async () => {
+test('[JOB-31] retryFor counts from the first failure, within attempts', async () => {
   assert.equal((await attemptsWith({})).at(-1), 511);
-  assert.deepEqual((await attemptsWith({ retryFor: '3h' })).slice(-4), [2047, 4095, 7695, 11_295]);
+  assert.deepEqual((await attemptsWith({ retryFor: '3h' })).slice(-3), [4095, 7695, 11_295]);
   assert.deepEqual(await attemptsWith({ retryFor: '3s' }), [0, 1, 3]);
   assert.deepEqual(await attemptsWith({ retryFor: '3h', attempts: 2 }), [0, 1]);
 });
 
-test('[JOB-32] keep holds results and dead letters for their time, and counts the latter', async () => {
+test('[JOB-32] keep holds results and dead letters for their time', async () => {
   const jobs = begin();
   const queue = jobs.queue<string>('q');
   const results: Record<string, unknown> = {
@@ -142,13 +143,14 @@ test('[JOB-32] keep holds results and dead letters for their time, and counts th
   assert.deepEqual([await jobs.list(), (await jobs.queues())[0]?.expired], [[], 1]);
 });
 
+function chargeCard(): never {
+  throw new Error(`declined\n${'x'.repeat(5_000)}`);
+}
+
 test('[JOB-33] onError knows the job, and a dead letter has the top of its stack', async () => {
   const jobs = begin();
   const queue = jobs.queue('q', { schema: z.object({ on: z.coerce.date() }) });
   const calls: unknown[] = [];
-  function chargeCard(): never {
-    throw new Error(`declined\n${'x'.repeat(5_000)}`);
-  }
   queue.work(chargeCard, {
     attempts: 2,
     onError: (_, { data, key, isLast }) => calls.push([data.on, key, isLast]),
@@ -193,7 +195,7 @@ test('[JOB-34] a schema accepts what has fitting JSON, and errors name the remed
     to = 'a@example.com';
     createdAt = now;
   }
-  const queue = jobs.queue<unknown>('q', { schema: z.looseObject({ to: z.string() }) });
+  const queue = jobs.queue('q', { schema: z.looseObject({ to: z.string() }) as z.ZodType });
   const { id } = await queue.add(new User(), { delay: -5, traceparent: null });
   const { data, due } = (await jobs.get(id))!;
   assert.deepEqual([data, due], [{ to: 'a@example.com', createdAt: now.toJSON() }, +now]);

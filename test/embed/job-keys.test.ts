@@ -170,10 +170,13 @@ test('[JOB-30] a handle stops its handler alone, drains it, and frees its name',
   const [left] = await jobs.queues();
   assert.deepEqual([left?.workers, left?.waiting, left?.failed], [0, 1, 0]);
   await jobs.advance('1m');
-  await using _next = queue.work((data) => note(`${String(data)} again`));
+  await using next = queue.work((data) => note(`${String(data)} again`));
   await jobs.advance();
   await Promise.all([tick.stop(), slow.stop()]);
   await queue.add('b');
+  await jobs.advance('1h');
+  await next[Symbol.asyncDispose]();
+  await queue.add('c');
   await jobs.advance('1h');
   assert.deepEqual(seen, ['a at 0', 'tick at 60', 'a again at 65', 'b again at 65']);
   assert.deepEqual(

@@ -25,16 +25,17 @@ test('[JOB-23] only the command of workers has fields that a level would ignore'
   assert.equal(Math.max(...levelsIn(JOB_REQUESTS.sync)), 6);
 });
 
+const respond = async (call: () => unknown) => {
+  try {
+    return { payload: Buffer.from(JSON.stringify(await Promise.resolve().then(call))) };
+  } catch (error) {
+    const { code, message } = (error as RejectedCall).rejection;
+    throw new HoldfastError(code, message, { outcome: 'not-applied' });
+  }
+};
+
 /** A client without timers or events: its worker asks at its start, and when a run ends. */
 function clientOf(rig: Rig): ClientJobs {
-  const respond = async (call: () => unknown) => {
-    try {
-      return { payload: Buffer.from(JSON.stringify(await Promise.resolve().then(call))) };
-    } catch (error) {
-      const { code, message } = (error as RejectedCall).rejection;
-      throw new HoldfastError(code, message, { outcome: 'not-applied' });
-    }
-  };
   const machine = {
     query: (body: Buffer) => respond(() => rig.query(JSON.parse(body.toString()))),
     propose: ({ body }: { body: Buffer }) => respond(() => rig.apply(body, 1)),
@@ -68,7 +69,7 @@ test('[JOB-23] a call of level 6 has no effect at level 5, and names that level'
   );
 });
 
-test('[JOB-23] a worker with `keep` runs at level 5, and keeps jobs once the level rises', async () => {
+test('[JOB-23] a worker with `keep` runs at level 5, and keeps jobs from level 6 on', async () => {
   const rig = new Rig(5);
   const jobs = clientOf(rig);
   const ids = ['1', '2', '3'].map((data) => rig.add(data));

@@ -224,7 +224,7 @@ test('[JOB-35] the error of a full queue names the limit that binds, and a fitti
   rig.limit = 'maxMachineBytes';
   const { message, fields } = flood(rig);
   assert.match(message, /Discard dead letters, set `keep.dead`, or raise the limit maxMachineB/);
-  assert.deepEqual(fields, { limit: 'maxMachineBytes' });
+  assert.deepEqual(fields, { limit: 'maxMachineBytes', limitValue: 500_000 });
   rig.maxBytes = 250_000;
   assert.throws(() => rig.add(DATA, 'small'), /Empty the other queues/);
   [rig.maxBytes, rig.freeBytes] = [Infinity, 0];

@@ -310,7 +310,7 @@ test('[JOB-25] a handler that outlives its session is done when it returns', asy
   assert.equal(finishes.length, 1);
 });
 
-test('[JOB-27] replacements that are not awaited keep their order, also in a transaction', async (t) => {
+test('[JOB-27] replacements that are not awaited keep their order', async (t) => {
   warningsOf(t);
   await using node = await startOne();
   await using client = await connect({ endpoints: [node.address] });

@@ -156,7 +156,7 @@ async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(all);
 }
 
-void test('[REPLICA-144] the seed that a survivor makes in place equals that of a copy', async () => {
+void test('[REPLICA-144] a seed that is made in place equals that of a copy', async () => {
   const rig = cluster();
   for (const length of [1, 100, 100_000]) rig.put(`k${length}`, 'x'.repeat(length));
   rig.token('lock', rig.open(HOUR_MS));

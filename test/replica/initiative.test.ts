@@ -59,23 +59,25 @@ test('[REPLICA-77] a survivor that learns late that it lacks writes does not go 
   assert.deepEqual(actions(3_000), []);
 });
 
+/** Returns when a lone spare recovers, from the loss of its leader. */
+const recoversAtMs = (vacantAfterMs: number): number => {
+  let [nowMs, recoveries] = [0, 0];
+  const listing = { discovered: ['p:1'], isGone: () => true };
+  const initiative = new Initiative({
+    settings: { id: 'p', address: 'p:1', isEphemeral: true, vacantAfterMs },
+    environment: { now: () => nowMs },
+    slot: { status: () => undefined },
+    search: { listing, neighbors: { all: () => [], responses: () => [] } },
+    cluster: { hasCluster: true, hasData: false, mayRecover: true, recover: () => recoveries++ },
+  } as unknown as InitiativeParts);
+  const own = { id: 'p', address: 'p:1', startId: 'p', known: [], clusterId: CLUSTER };
+  for (; ; nowMs += 1_000) {
+    initiative.tick(nowMs <= 100_000);
+    if (nowMs > 100_000) initiative.recoverIfDue({ ...own, hasCluster: true }, true);
+    if (recoveries > 0 || nowMs > 900_000) return nowMs - 100_000;
+  }
+};
+
 test('[REPLICA-123] a spare waits for as long as members may restart on their disks', () => {
-  const recoversAtMs = (vacantAfterMs: number): number => {
-    let [nowMs, recoveries] = [0, 0];
-    const listing = { discovered: ['p:1'], isGone: () => true };
-    const initiative = new Initiative({
-      settings: { id: 'p', address: 'p:1', isEphemeral: true, vacantAfterMs },
-      environment: { now: () => nowMs },
-      slot: { status: () => undefined },
-      search: { listing, neighbors: { all: () => [], responses: () => [] } },
-      cluster: { hasCluster: true, hasData: false, mayRecover: true, recover: () => recoveries++ },
-    } as unknown as InitiativeParts);
-    const own = { id: 'p', address: 'p:1', startId: 'p', known: [], clusterId: CLUSTER };
-    for (; ; nowMs += 1_000) {
-      initiative.tick(nowMs <= 100_000);
-      if (nowMs > 100_000) initiative.recoverIfDue({ ...own, hasCluster: true }, true);
-      if (recoveries > 0 || nowMs > 900_000) return nowMs - 100_000;
-    }
-  };
   assert.deepEqual([10_000, 75_000, 360_000].map(recoversAtMs), [10_000, 75_000, 75_000]);
 });

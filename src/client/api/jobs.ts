@@ -22,8 +22,8 @@ export interface JobRun {
   /** The date of a schedule's run, or when this attempt of a queue's job became due. */
   readonly due: Date;
   /**
-   * Aborts at `timeout`, at the end of `drain`, and when the process may have lost its session. If the
-   * handler has read this property, the run then counts as unfinished, even if the handler returns.
+   * Aborts at `timeout`, at the end of `drain`, and when the process may have lost its session. If
+   * the handler has read this property, the run is then unfinished, even if the handler returns.
    */
   readonly signal: AbortSignal;
   /** The W3C trace context with which the job was added. */

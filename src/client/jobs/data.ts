@@ -44,17 +44,17 @@ const DATE_HINT =
  * Passes the text to store to `use`. Each run applies the schema to that text, and must get what
  * the schema returns now. The output itself may not do, since a transform would be applied twice.
  */
-export function withStoredText<T>(
+export function withStoredText(
   queue: string,
   schema: DataSchema,
   value: unknown,
-  use: (text: string) => T,
-): Maybe<unknown> {
+  use: (text: string) => unknown,
+): unknown {
   const given = textOf(queue, value, schema !== undefined);
   if (schema === undefined) return use(withinLimit(queue, given));
   return withOutput(queue, schema, given, (output) => {
     const wanted = quietText(output);
-    const choose = ([text, ...others]: readonly (string | undefined)[]): Maybe<unknown> => {
+    const choose = ([text, ...others]: readonly (string | undefined)[]): unknown => {
       if (text === undefined || text === given) return use(withinLimit(queue, given));
       return validate(schema, text, (again) => {
         const isSame = again.issues === undefined && quietText(again.value) === wanted;

@@ -1,7 +1,7 @@
 /** The phases of a run in its process. */
 
 /**
- * - `overdue`: the default timeout has aborted the signal, but the run lasts as long as its handler.
+ * - `overdue`: the default timeout has aborted the signal, but the run lasts with its handler.
  * - `aborted`, `stopping`: the handler has a moment to end. After a stop the run is no attempt.
  * - `abandoned`: the run has ended without its handler, whose success may still cancel a repeat.
  */

@@ -163,7 +163,7 @@ export class Run {
     else if (outcome === 'returned') this.#end([this.call.id, this.call.token, 'returned', 0]);
   }
 
-  /** The handler may run until its process has ended, so only the user's timeout repeats it soon. */
+  /** The handler may run until its process has ended, so only a timeout repeats it soon. */
   #abandon(): void {
     const { session, settings } = this.owner;
     const { lostDelayMs } = settings.policy;

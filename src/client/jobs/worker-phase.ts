@@ -84,7 +84,7 @@ export function nextCommand(state: WorkerState, agenda: Agenda): SyncJobsCommand
   const fits = (end: EndedRun): boolean =>
     (chars += (end[4]?.length ?? 0) + (end[5]?.length ?? 0)) <= JOB_LIMITS.dataChars;
   const ended = agenda.ended.slice(0, MAX_ENDED).filter(fits);
-  // The cluster would take back the runs whose ends it has not learned.
+  // The cluster would repeat the runs whose ends it has not learned.
   const mayLeave = agenda.leaves.length > 0 && ended.length === agenda.ended.length;
   const leaves = mayLeave ? agenda.leaves : undefined;
   const asked = phase !== 'running' || (isRejected && ended.length > 0) ? [] : agenda.wants;
