@@ -2,6 +2,9 @@
 import { ruleChecker } from '../rules.ts';
 import type { Checker } from '../verdict.ts';
 import * as jobs from './job-rules.ts';
+import * as keys from './key-rules.ts';
+import * as outcomes from './outcome-rules.ts';
+import { dueJobsBegin } from './progress.ts';
 import * as runs from './run-rules.ts';
 import * as schedules from './schedule-rules.ts';
 import { lossesIn, lossesUnderFaults, viewOf } from './view.ts';
@@ -10,19 +13,32 @@ export const queuesChecker: Checker = ruleChecker({
   name: 'queues',
   promise:
     'no acknowledged job is lost, no job has two runs at once, no date fires twice, ' +
-    'and attempts and limits are never exceeded',
+    'attempts and limits are never exceeded, and no due job waits long for a free worker',
   view: viewOf,
   rules: [
     jobs.addsTakeEffectOnce,
     schedules.datesFireOnce,
     runs.oneRunAtATime,
     ...runs.boundsAreKept,
+    runs.lostJobsRunAlone,
+    runs.overdueRunsLast,
+    runs.stoppedHandlersRest,
     runs.tokensRise,
     runs.attemptsAreCounted,
     runs.repeatsHaveReasons,
     runs.drainsAreKept,
+    outcomes.successesCount,
+    outcomes.lastAttemptsAreKnown,
+    outcomes.resultsAreKept,
+    outcomes.endedJobsExpire,
+    dueJobsBegin,
     jobs.nothingRunsEarly,
     jobs.keysAreUnique,
+    keys.newestDataWin,
+    keys.supersededJobsRest,
+    keys.getFindsNewest,
+    keys.repeatsFollowRules,
+    keys.repeatsGoOn,
     jobs.transactionsAreAtomic,
     jobs.nothingIsLost,
     jobs.queuesAreWorkedOff,

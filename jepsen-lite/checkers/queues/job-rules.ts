@@ -1,13 +1,10 @@
 /** The rules for jobs: which exist, and what becomes of them. */
 import { first } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
+import { mayBeSuperseded } from './key-rules.ts';
 import { POLICY } from './records.ts';
 import { about, DATE_ERROR_MS } from './run-rules.ts';
-import { backupNsOf, groupBy, nameOf, type Add, type Era, type JobsView } from './view.ts';
-
-function addText({ job, add, added }: Add): string {
-  return `job ${job} (${add.key}${added === undefined ? '' : `, id ${added.id}`})`;
-}
+import { addText, backupNsOf, groupBy, nameOf, type Add, type Era, type JobsView } from './view.ts';
 
 /** An addition makes one job with an id of its own, or none if its result says so. */
 export const addsTakeEffectOnce: Rule<JobsView> = ({ adds, runs, eras, hasTrueDates }) => {
@@ -23,7 +20,10 @@ export const addsTakeEffectOnce: Rule<JobsView> = ({ adds, runs, eras, hasTrueDa
     }
     const id = added?.id ?? own[0]?.id;
     if (id === undefined) return undefined;
-    const stray = own.find((run) => run.id !== id || run.queue !== add.key);
+    const stray = own.find((run) => {
+      // Each date of a rule has an id of its own.
+      return (run.id !== id && !one.rule) || run.queue !== add.key || run.key !== one.key;
+    });
     if (stray !== undefined) {
       const message = `${addText(one)} exists twice: as ${id}, and as ${nameOf(stray)}`;
       return { message, operations: [add, stray.begin] };
@@ -49,20 +49,23 @@ export const nothingRunsEarly: Rule<JobsView> = ({ adds, runs, hasTrueDates }) =
   });
 };
 
-/** No job gets a key between the addition of another job with it and that job's last run. */
+/** Only `replace` gets a key between the addition of another job with it and that job's last run. */
 export const keysAreUnique: Rule<JobsView> = ({ eras }) =>
-  first(eras, ({ adds, jobs }) => {
+  first(eras, ({ adds, jobs, named }) => {
+    const isDiscardedBefore = ({ key, add }: Add): boolean =>
+      named('discard').some(({ value, call }) => value === key && call < add.return!);
     const keyed = adds.filter(({ key, added }) => key !== undefined && added?.added === true);
     return first(keyed, (one) => {
       const look = jobs
         .get(one.added!.id)
         ?.findLast(({ looks }) => looks.length > 0)
         ?.looks.at(-1);
-      const twin = keyed.find(({ key, add }) => {
+      const twin = keyed.find(({ key, add, replace }) => {
         const isBetween = add.call > one.add.return! && add.return! < (look?.call ?? 0);
-        return isBetween && key === one.key && add.key === one.add.key;
+        return isBetween && !replace && key === one.key && add.key === one.add.key;
       });
-      if (twin === undefined) return undefined;
+      // The key of a discarded rule is free, although its last run goes on.
+      if (twin === undefined || (one.rule && isDiscardedBefore(twin))) return undefined;
       const message = `${addText(twin)} got the key ${one.key} of the unfinished ${addText(one)}`;
       return { message, operations: [one.add, twin.add, look!] };
     });
@@ -100,19 +103,24 @@ function owedBy(era: Era, original: Era): readonly Add[] {
   return [...saved, ...own];
 }
 
-/** Each job has succeeded with an unaborted signal, or is still listed. */
+/** Each job has succeeded, is still listed, was replaced or discarded, or has expired when dead. */
 export const nothingIsLost: Rule<JobsView> = ({ eras }) =>
   first(eras, (era): Contradiction | undefined => {
     if (era.listed === undefined) return undefined;
     const [restored] = era.named('restored');
     const backupNs = backupNsOf(era);
     const before = eras[0]!.runs.filter(({ end }) => end !== undefined && end.call <= backupNs);
-    const done = [...before, ...era.runs].filter(({ result }) => result === 'returned');
+    const done = [...before, ...era.runs].filter(({ result, failure, declared }) => {
+      return result === 'returned' || (failure?.isLast && declared.keep?.dead !== undefined);
+    });
     const kept = new Set([...done, ...era.listed].flatMap(({ id, job }) => [id, job]));
+    const superseded = mayBeSuperseded(era, eras[0]!, kept);
     const fate = `has not succeeded, and is not listed${restored ? ' after a restore' : ''}`;
-    const one = owedBy(era, eras[0]!).find(({ added, job }) => !kept.has(added?.id ?? job));
+    const one = owedBy(era, eras[0]!).find(({ added, job }) => {
+      return !kept.has(added?.id ?? job) && !superseded.has(added?.id ?? job);
+    });
     if (one) return { message: `a job was lost: ${addText(one)} ${fate}`, operations: [one.add] };
-    const run = era.runs.findLast(({ id }) => !kept.has(id));
+    const run = era.runs.findLast(({ id, job }) => !kept.has(id) && !superseded.has(job));
     return run && about(`a job was lost: after ${nameOf(run)} it ${fate}`, run);
   });
 
@@ -130,6 +138,8 @@ export const queuesAreWorkedOff: Rule<JobsView> = ({ eras, runs, hasTrueDates })
       }
       const own = runs.filter((run) => run.id === id);
       const last = era.jobs.get(id)?.at(-1);
+      // `lastAttemptsAreKnown` checks these.
+      if (last?.declared.retryFor !== undefined && last.failure?.isLast) return undefined;
       const mayBeLost = attempt >= POLICY.lostRuns && last?.isCalm !== true;
       const isPermanent = own.some(({ result }) => result === 'permanent');
       if (attempt === POLICY.attempts || mayBeLost || isPermanent) return undefined;

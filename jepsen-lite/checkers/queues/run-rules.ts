@@ -2,9 +2,9 @@
 import { first, msText } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
 import { POLICY } from './records.ts';
-import { groupBy, mayBeDrained, nameOf, repeatsIn, type JobsView, type Run } from './view.ts';
+import { groupBy, hasCrashed, mayBeDrained, nameOf, NS_PER_MS, repeatsIn } from './view.ts';
+import type { JobsView, Run } from './view.ts';
 
-export const NS_PER_MS = 1e6;
 /** The cluster's date may be off by 100 ms before the leader corrects it, and clocks drift. */
 export const DATE_ERROR_MS = 120;
 
@@ -56,7 +56,7 @@ export const boundsAreKept: readonly Rule<JobsView>[] = [
   ),
   bounded(
     'concurrency',
-    ({ queue, program }) => `${queue} in ${program}`,
+    ({ queue, program, handler }) => `handler ${handler} of ${queue} in ${program}`,
     ({ declared }) => declared.concurrency,
   ),
   bounded(
@@ -64,7 +64,43 @@ export const boundsAreKept: readonly Rule<JobsView>[] = [
     ({ queue }) => queue,
     ({ declared }) => ((declared.overlap ?? 'allow') === 'allow' ? Infinity : 1),
   ),
+  bounded(
+    'key',
+    ({ queue, key }) => `${key ?? 'no key'} of ${queue}`,
+    ({ key }) => (key === undefined ? Infinity : 1),
+  ),
 ];
+
+/** A process runs one job at a time that has lost a process, so that it takes no other along. */
+export const lostJobsRunAlone: Rule<JobsView> = ({ eras }) => {
+  const repeats = eras.flatMap(repeatsIn).flatMap(([run, next]) => (hasCrashed(run) ? next : []));
+  return first([...groupBy(repeats, ({ program }) => program)], ([program, runs]) => {
+    const crowd = crowdIn(runs, 1);
+    return crowd && about(`${program} ran two jobs at once that had lost a process`, ...crowd);
+  });
+};
+
+/** In a healed cluster, a default timeout ends no run: its handler keeps its job and its slot. */
+export const overdueRunsLast: Rule<JobsView> = ({ runs }) => {
+  const calm = runs.filter(({ isCalm, declared }) => isCalm && declared.timeout === undefined);
+  return first(calm, (run) => {
+    const going = calm.filter(({ queue, begin, end, stop }) => {
+      const untilNs = Math.min(end?.call ?? Infinity, stop?.call ?? Infinity);
+      return queue === run.queue && begin.call < run.begin.call && run.begin.call < untilNs;
+    });
+    const beside = going.filter(({ handler }) => handler === run.handler);
+    const twin = going.find(({ id }) => id === run.id);
+    const other = twin ?? beside[run.declared.concurrency - 1];
+    if (other === undefined) return undefined;
+    const fact = `${nameOf(run)} began while the handler of ${nameOf(other)} still ran`;
+    return about(`${fact}, although no timeout was set`, other, run);
+  });
+};
+
+export const stoppedHandlersRest: Rule<JobsView> = ({ runs }) => {
+  const late = runs.find(({ begin, stop }) => stop?.f === 'unwork' && stop.call < begin.call);
+  return late && about(`${nameOf(late)} began after the stop of its handle`, late);
+};
 
 /** Tokens are unique, and exceed those of all runs that began before the job was added. */
 export const tokensRise: Rule<JobsView> = ({ eras, runs, hasTrueDates }) =>
@@ -91,7 +127,9 @@ export const tokensRise: Rule<JobsView> = ({ eras, runs, hasTrueDates }) =>
 
 /** Every run is an attempt, unless it outlasts a drain. In a healed cluster, that one is none. */
 export const attemptsAreCounted: Rule<JobsView> = ({ eras, runs }) => {
-  const extra = runs.find(({ attempt }) => attempt < 1 || attempt > POLICY.attempts);
+  const extra = runs.find(({ attempt, declared }) => {
+    return attempt < 1 || (attempt > POLICY.attempts && declared.retryFor === undefined);
+  });
   if (extra) return about(`${nameOf(extra)} began, of ${POLICY.attempts} attempts`, extra);
   return first(eras.flatMap(repeatsIn), ([run, next]) => {
     const least = run.attempt + (mayBeDrained(run, next) ? 0 : 1);
@@ -120,12 +158,14 @@ export const repeatsHaveReasons: Rule<JobsView> = ({ eras, hasTrueDates }) =>
     return { message: `${message}, despite a ${option} of ${POLICY[option]} ms`, operations };
   });
 
-/** In a healed cluster a signal aborts only at the end of a drain. */
+/** In a healed cluster a signal aborts only at its timeout, or at the end of a drain. */
 export const drainsAreKept: Rule<JobsView> = ({ runs }) =>
   first(runs, (run) => {
-    const { isCalm, lost, stop } = run;
+    const { isCalm, begin, lost, stop, declared } = run;
+    const timeoutNs = begin.call + (declared.abortsAfterMs - 1) * NS_PER_MS;
     const drainedNs = (stop?.call ?? Infinity) + (POLICY.drain - 1) * NS_PER_MS;
-    if (!isCalm || lost === undefined || lost.call >= drainedNs) return undefined;
+    if (!isCalm || lost === undefined || lost.call >= Math.min(drainedNs, timeoutNs))
+      return undefined;
     const message = `${nameOf(run)} was aborted in a healed cluster, before the end of a drain`;
     return { message, operations: [run.begin, lost] };
   });

@@ -2,8 +2,9 @@
 import { first } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
 import { matches, type Dates, type Declaration, type Deployed } from './records.ts';
-import { about, DATE_ERROR_MS, NS_PER_MS } from './run-rules.ts';
-import { backupNsOf, groupBy, nameOf, type Era, type JobsView, type Run } from './view.ts';
+import { about, DATE_ERROR_MS } from './run-rules.ts';
+import { backupNsOf, groupBy, nameOf, NS_PER_MS } from './view.ts';
+import type { Era, JobsView, Run } from './view.ts';
 
 interface Schedule {
   readonly name: string;
@@ -128,8 +129,8 @@ export const noDateIsLeftOut: Rule<JobsView> = inEachSchedule((schedule, { eras 
 
 /** In a healed or restored cluster, each schedule runs again for a new date. */
 export const schedulesResume: Rule<JobsView> = inEachSchedule((schedule, { hasTrueDates }) => {
-  const { name, era, runs } = schedule;
-  const [dormant] = era.named('dormant');
+  const { name, era, declarations, runs } = schedule;
+  const [dormant] = declarations[0]!.isDrill ? [] : era.named('dormant');
   if (!hasTrueDates || dormant === undefined || era.listed === undefined) return undefined;
   if (runs.some(({ due }) => due > (dormant.value as Dates).to)) return undefined;
   return { message: `all is healed, but ${name} runs for no new date`, operations: [dormant] };

@@ -2,8 +2,9 @@
 import type { Operation } from '../../history/operation.ts';
 import { PROGRAM_KINDS } from '../callers/records.ts';
 import { each, KIND_TEXTS } from '../callers/situations.ts';
-import { POLICY, type Listed } from './records.ts';
-import { lossesUnderFaults, repeatsIn, viewOf, type Add, type JobsView, type Run } from './view.ts';
+import { POLICY, type Found, type Listed, type Served } from './records.ts';
+import { lossesUnderFaults, NS_PER_MS, repeatsIn, viewOf } from './view.ts';
+import type { Add, JobsView, Run } from './view.ts';
 
 /** A situation in words, and its occurrences in a history. */
 type Situation = readonly [text: string, find: (view: JobsView) => readonly unknown[]];
@@ -25,6 +26,25 @@ const repeats =
   (test: (run: Run, next: Run) => boolean): Find =>
   ({ eras }) =>
     eras.flatMap(repeatsIn).filter(([run, next]) => test(run, next));
+const calls =
+  (name: string, test: (call: Operation) => boolean): Find =>
+  ({ eras }) =>
+    eras.flatMap((era) => era.named(name)).filter(test);
+/** The successes under faults that came after `onError`, and that no run followed. */
+const lateSuccesses: Find = ({ eras: [era] }) =>
+  [...era!.jobs.values()]
+    .map((all) => all.at(-1)!)
+    .filter(({ result, failure, isCalm }) => result === 'returned' && failure && !isCalm);
+/** The successes of handlers that were paused for longer than their session lasts. */
+const blockedSuccesses: Find = ({ eras: [era] }) =>
+  era!.runs.filter((run) => {
+    const { id, isBlind, result, begin, end = begin, program } = run;
+    const pause = era!.named('fault').find(({ value, output, call }) => {
+      return value === program && output === 'pause' && begin.call <= call && call < end.call;
+    });
+    const isLong = pause !== undefined && end.call - pause.call > POLICY.lostDelay * NS_PER_MS;
+    return isBlind && result === 'returned' && isLong && era!.jobs.get(id)!.at(-1) === run;
+  });
 const deadLetters =
   (test: (job: Listed, last: Run | undefined) => boolean): Find =>
   ({ eras: [era] }) =>
@@ -104,6 +124,40 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
   deadByLosses: [
     'lost runs made a dead letter',
     deadLetters(({ attempt }, last) => attempt < POLICY.attempts && last?.result !== 'permanent'),
+  ],
+  lateSuccess: ['a late success cancelled a repeat or a dead letter', lateSuccesses],
+  blockedSuccess: ['a handler blocked beyond its session, and its job was done', blockedSuccesses],
+  runOverdue: [
+    'a handler outlasted the default timeout under faults',
+    runs(({ declared: { timeout, abortsAfterMs }, begin, end = begin, isCalm }) => {
+      return !isCalm && !timeout && end.call - begin.call > abortsAfterMs * NS_PER_MS;
+    }),
+  ],
+  handleStopped: [
+    'a handle was stopped during a run',
+    runs(({ stop, end }) => stop?.f === 'unwork' && stop.call < (end?.call ?? 0)),
+  ],
+  jobBlocked: [
+    'a job replaced one that ran',
+    (view) =>
+      view.adds.filter(({ replace, key, add, added }) => {
+        const isDuring = (run: Run): boolean =>
+          run.key === key && run.begin.call < add.call && add.return! < (run.end?.call ?? 0);
+        return replace && added && view.runs.some(isDuring);
+      }),
+  ],
+  keyDiscarded: ['a key was discarded', calls('discard', ({ output }) => output === true)],
+  resultRead: [
+    'a program read the result of a job',
+    calls('get', ({ output }) => (output as Found | null)?.state === 'done'),
+  ],
+  retriedForLong: [
+    'retryFor allowed more than the usual attempts',
+    runs(({ attempt }) => attempt > POLICY.attempts),
+  ],
+  voterAway: [
+    'a voter ended during a run, and stayed away',
+    calls('served', ({ value }) => (value as Served).away.length > 0),
   ],
   jobRestored: [
     'a restored cluster repeated a job',

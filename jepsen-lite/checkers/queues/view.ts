@@ -6,6 +6,7 @@ import type {
   Addition,
   Begun,
   Declaration,
+  Failure,
   Healed,
   Listed,
   Restored,
@@ -18,8 +19,12 @@ export interface Run extends Begun, Seen {
   readonly declared: Declaration;
   /** How its handler ended, if it did so before its signal aborted. */
   readonly result: RunResult | undefined;
-  /** The `stop` of its program. */
+  /** The first `stop` of its handle or its program. */
   readonly stop: Operation | undefined;
+  /** The end of its process. */
+  readonly exit: Operation | undefined;
+  /** The call of `onError` for it. */
+  readonly failure: (Failure & { readonly failed: Operation }) | undefined;
   /** Whether it began after `dormant`. From then on, no node and no program fails. */
   readonly isCalm: boolean;
 }
@@ -49,7 +54,12 @@ export interface JobsView {
   readonly adds: readonly Add[];
   readonly runs: readonly Run[];
   readonly hasTrueDates: boolean;
+  readonly hasMemoryLimit: boolean;
+  /** Converts a date of a program into the time of the history. */
+  nsOf(date: number): number;
 }
+
+export const NS_PER_MS = 1e6;
 
 export function viewOf(history: readonly Operation[]): JobsView {
   const parts: Operation[][] = [[]];
@@ -59,11 +69,14 @@ export function viewOf(history: readonly Operation[]): JobsView {
   }
   const eras = parts.map(eraOf);
   const healed = eras[0]!.named('healed')[0]?.value as Healed | undefined;
+  const runs = eras.flatMap((era) => era.runs);
   return {
     eras,
     adds: eras.flatMap(({ adds }) => adds),
-    runs: eras.flatMap(({ runs }) => runs),
+    runs,
     hasTrueDates: healed?.hasTrueDates === true,
+    hasMemoryLimit: healed?.hasMemoryLimit !== false,
+    nsOf: (date) => (runs[0]?.begin.call ?? NaN) + (date - (runs[0]?.date ?? 0)) * NS_PER_MS,
   };
 }
 
@@ -72,12 +85,16 @@ function eraOf(history: readonly Operation[]): Era {
   const named: Era['named'] = (name) => byName.get(name) ?? [];
   const seen = seenIn(history);
   const results = new Map(named('result').map(({ value, output }) => [value, output as RunResult]));
-  const stops = new Map(named('stop').map((stop) => [stop.value, stop]));
+  const byValue = (name: string) => new Map(named(name).map((one) => [one.value, one]));
+  const [stops, unworks, exits] = [byValue('stop'), byValue('unwork'), byValue('exit')];
+  const failures = new Map(
+    named('failed').map((failed) => {
+      return [(failed.value as Failure).token, { ...(failed.value as Failure), failed }];
+    }),
+  );
   const calmNs = named('dormant')[0]?.call ?? Infinity;
   const declarations = new Map(
-    named('declare').map(({ key, value }) => {
-      return [`${(value as Declaration).program} ${key}`, value as Declaration];
-    }),
+    named('declare').map(({ value }) => [(value as Declaration).handler, value as Declaration]),
   );
   const runs = named('run').map((begin): Run => {
     const [begun, queue] = [begin.value as Begun, begin.key!];
@@ -87,9 +104,11 @@ function eraOf(history: readonly Operation[]): Era {
       ...signal,
       begin,
       queue,
-      declared: declarations.get(`${begun.program} ${queue}`)!,
+      declared: declarations.get(begun.handler)!,
       result: signal.lost === undefined ? results.get(begun.run) : undefined,
-      stop: stops.get(begun.program),
+      stop: unworks.get(begun.handler) ?? stops.get(begun.program),
+      exit: exits.get(begun.program),
+      failure: failures.get(begun.token),
       isCalm: begin.call >= calmNs,
     };
   });
@@ -117,17 +136,23 @@ export function repeatsIn({ jobs }: Era): (readonly [Run, Run])[] {
   });
 }
 
-/** Whether the `stop` of its program may have handed the run back, so that it is no attempt. */
-export function mayBeDrained({ result, stop }: Run, next: Run): boolean {
-  return result === undefined && stop !== undefined && stop.call <= next.begin.call;
+/** Whether a `stop` may have handed the run back, so that it is no attempt. */
+export function mayBeDrained({ result, stop, isBlind, end }: Run, next: Run): boolean {
+  if (stop === undefined || stop.call > next.begin.call) return false;
+  return result === undefined || (isBlind === true && end!.call > stop.call);
+}
+
+/** Whether its process ended while it ran, before any `stop` or `onError`. */
+export function hasCrashed({ lost, end, stop, failure }: Run): boolean {
+  return [lost, end, stop, failure].every((one) => one === undefined);
 }
 
 /** The runs that were repeated since their process or its session was lost. */
 export function lossesIn(era: Era): readonly Run[] {
-  const isLost = ({ result, lost, end, stop }: Run): boolean =>
-    result === 'returned' ||
-    lost?.output === 'session-expired' ||
-    (lost === undefined && end === undefined && stop === undefined);
+  const isLost = (run: Run): boolean =>
+    (run.result === 'returned' && !run.isBlind) ||
+    run.lost?.output === 'session-expired' ||
+    hasCrashed(run);
   return repeatsIn(era)
     .map(([run]) => run)
     .filter(isLost);
@@ -146,4 +171,8 @@ export function nameOf({ id, queue, attempt, token, program }: Run): string {
 /** When the backup of a restored cluster was taken; -1 for the first cluster. */
 export function backupNsOf(era: Era): number {
   return (era.named('restored')[0]?.value as Restored | undefined)?.backupNs ?? -1;
+}
+
+export function addText({ job, add, added }: Add): string {
+  return `job ${job} (${add.key}${added === undefined ? '' : `, id ${added.id}`})`;
 }

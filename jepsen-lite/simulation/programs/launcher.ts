@@ -13,6 +13,7 @@ import type { SimulatedCluster } from '../cluster.ts';
 import type { SimulatedNode } from '../node.ts';
 import type { Operator } from '../operator.ts';
 import { RandomSource, randomByTime } from '../random.ts';
+import { stateBudgetOf } from '../state-budget.ts';
 import { SimulatedProgram, type NodeFaults, type ProgramParts } from './program.ts';
 
 const MAX_RESTART_MS = 200;
@@ -42,7 +43,18 @@ export class ProgramLauncher implements NodeFaults {
       hasNewestLevel: () => this.#atNewestLevel().length > 0,
       interrupting: (interruption, work) => this.#interrupting(client, interruption, work),
       transfer: () => this.transfer(),
+      voters: () => this.#cluster.leader()?.raft.status().membership?.voters ?? [],
+      endForGood: (id) => this.#operator.end(id, false),
+      restart: (id) => this.#restart(id),
+      hasMemoryLimit: stateBudgetOf(this.#cluster.configuration) !== undefined,
     };
+  }
+
+  #restart(id: string): boolean {
+    this.#cluster.start(id);
+    const [node, leader] = [this.#cluster.at(id).node, this.#cluster.leader()];
+    if (node?.isStarted !== true || leader === undefined) return false;
+    return node.raft.status().ready !== false && node.raft.appliedIndex >= leader.raft.appliedIndex;
   }
 
   #atNewestLevel(): SimulatedNode[] {
@@ -69,6 +81,7 @@ export class ProgramLauncher implements NodeFaults {
       client,
       node: this.#dice.pick(free),
       options: setup.options,
+      isHasty: setup.isHasty,
     });
   }
 
@@ -81,12 +94,13 @@ export class ProgramLauncher implements NodeFaults {
       client,
       node: undefined,
       options: setup.options,
+      isHasty: setup.isHasty,
       only,
     });
   }
 
-  #suits(id: string, { isOnFollower }: ProgramSetup): boolean {
-    return isOnFollower !== true || id !== this.#cluster.leader()?.id;
+  #suits(id: string, { isOnFollower, node = id }: ProgramSetup): boolean {
+    return id === node && (isOnFollower !== true || id !== this.#cluster.leader()?.id);
   }
 
   async #launch(

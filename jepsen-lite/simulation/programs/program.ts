@@ -39,6 +39,7 @@ export interface ProgramParts {
   readonly options?: RegistryOptions | undefined;
   /** The only node that its network client calls. */
   readonly only?: string | undefined;
+  readonly isHasty?: boolean | undefined;
 }
 
 export class SimulatedProgram implements Program {
@@ -67,6 +68,7 @@ export class SimulatedProgram implements Program {
     this.#thread = this.#newThread(name, () =>
       hasWorker(kind) && (!process.isFrozen || process.over) ? undefined : process,
     );
+    this.#thread.isHasty = parts.isHasty === true;
     this.ended = new Promise((resolve) => this.#atEnd.push(resolve));
   }
 

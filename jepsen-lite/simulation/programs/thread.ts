@@ -1,5 +1,6 @@
 /** A thread that runs a user's code. */
 import type { TimerSource } from '../../../src/system/index.ts';
+import { HASTE, LONG_TIMER_MS } from '../../workloads/holds/programs.ts';
 import { SimulatedProcess } from '../process-clock.ts';
 import type { World } from '../world.ts';
 
@@ -15,6 +16,8 @@ export class ProgramThread extends SimulatedProcess {
     setDeadline: (delayMs, callback) => this.setTimer(delayMs, callback),
     defer: (callback) => this.defer(callback),
   };
+  /** See `ProgramSetup.isHasty`. */
+  isHasty = false;
   readonly #follows: () => SimulatedProcess | undefined;
 
   /** @param follows returns the process whose pauses this thread shares now, if any */
@@ -27,6 +30,11 @@ export class ProgramThread extends SimulatedProcess {
     super(world, name, { random });
     this.world = world;
     this.#follows = follows;
+  }
+
+  override setTimer(delayMs: number, callback: () => void): () => void {
+    const isShortened = this.isHasty && delayMs >= LONG_TIMER_MS;
+    return super.setTimer(isShortened ? delayMs / HASTE : delayMs, callback);
   }
 
   override run(callback: () => void): void {

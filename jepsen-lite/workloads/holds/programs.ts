@@ -9,6 +9,10 @@ export const OWN_TTL_MS = 1_200;
 /** Longer than the time that `stop` gives to a Worker. */
 export const STUCK_MS = 9_000;
 
+/** In a hasty program, timers of at least this length fire `HASTE` times sooner. */
+export const LONG_TIMER_MS = 900_000;
+export const HASTE = 1_000;
+
 /** A user's process, with a client or a node in it. */
 export interface Program {
   readonly name: string;
@@ -61,6 +65,10 @@ export interface ProgramSetup {
   readonly isPinned?: boolean;
   /** Whether that node, or the one in the program, has to be a follower now. */
   readonly isOnFollower?: boolean;
+  /** The id that this node must have. */
+  readonly node?: string;
+  /** Whether its long timers are shortened, so that a run reaches the default timeouts of jobs. */
+  readonly isHasty?: boolean;
 }
 
 export interface Programs {
@@ -79,6 +87,14 @@ export interface Programs {
   interrupting<T>(interruption: Interruption, work: () => Promise<T>): Promise<T>;
   /** Asks the leader to transfer its leadership. Returns false if that is not possible now. */
   transfer(): boolean;
+  /** The voters that the leader knows. */
+  voters(): readonly string[];
+  /** Ends a node of a healed cluster, with its program. It stays away until `restart`. */
+  endForGood(node: string): void;
+  /** Starts a node unless it runs. Returns whether it has caught up. */
+  restart(node: string): boolean;
+  /** Whether the nodes have so little memory that the state may fill it. */
+  readonly hasMemoryLimit: boolean;
 }
 
 export interface ProgramContext extends WorkloadContext {

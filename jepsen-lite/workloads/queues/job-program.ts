@@ -1,29 +1,22 @@
-/** A program that adds jobs and runs them, and records what it sees. */
-import { op, PermanentError, compare } from '../../../src/client/index.ts';
-import type { AddedJob, JobRun, WorkOptions } from '../../../src/client/index.ts';
+/** A program that runs jobs, and records what its handlers see. */
+import { PermanentError } from '../../../src/client/index.ts';
+import type { FailedRun, HoldfastError, JobHandler, JobRun } from '../../../src/client/index.ts';
 import { POLICY } from '../../checkers/queues/records.ts';
-import type { Addition, Begun, Declaration, RunResult } from '../../checkers/queues/records.ts';
-import type { ScheduleOptions, SecondsRule } from '../../checkers/queues/records.ts';
+import type { Begun, Declaration, Failure } from '../../checkers/queues/records.ts';
+import type { HandlerOptions, RunResult, SecondsRule } from '../../checkers/queues/records.ts';
+import { HASTE } from '../holds/programs.ts';
 import type { RunningProgram } from '../holds/running-program.ts';
 import { pick } from '../random-choice.ts';
 
-const QUEUES = [
-  { name: 'free' },
-  { name: 'pair', limit: 2 },
-  { name: 'single', limit: 1 },
-] as const;
-/** A transaction that adds a job puts a key with this prefix and the job's number. */
-export const ADDED = 'added/';
-const KEYS = ['a', 'b'];
-/** With the last one, a run may outlast its session and the delay after that. */
-const TIMEOUTS_MS = [900, 900, 4_000];
-/** Longer than the time that a handler gets after its signal has aborted. */
-const IGNORING_MS = 3_800;
+const DEFAULT_TIMEOUT_MS = { queue: 900_000, schedule: 3_600_000 };
+/** A run with a short timeout is over by then. With the second, its repeat has begun, too. */
+export const IGNORING_MS = [3_100, 3_800] as const;
 const MAX_WORK_MS = 200;
 const MAX_CALM_WORK_MS = 10;
-const MAX_DELAY_MS = 1_500;
 /** Within the session's TTL, beyond it, and beyond the time after which the job is repeated. */
 const PAUSES_MS = [600, 1_800, 4_000, 6_000];
+/** The share of handlers that never read their signal. */
+const BLIND = 0.35;
 
 /** What a handler does. `lingers` waits for its signal, and `pauses` has its process paused. */
 type Act = RunResult | 'lingers' | 'ignores' | 'pauses' | 'exits';
@@ -42,94 +35,164 @@ export interface JobData {
   readonly job: number;
   /** What each of its runs does. If absent, each run draws that. */
   readonly act?: Act;
+  /** How long it takes in a calm program. */
+  readonly forMs?: number;
+  /** If absent, each run draws whether it reads its signal. */
+  readonly isBlind?: boolean;
 }
 
-export interface SchedulePlan extends ScheduleOptions {
+/** A queue, or with a `rule` a schedule. */
+export interface HandlerPlan extends HandlerOptions, Pick<Declaration, 'isDrill'> {
   readonly name: string;
-  readonly rule: SecondsRule;
+}
+
+export interface Manner {
+  /** Calm handlers are quick, and only return or throw. */
+  readonly acts: 'any' | 'calm' | 'lingering';
+  /** Whether it was started with `isHasty`. */
+  readonly isHasty: boolean;
+}
+
+interface Handler {
+  readonly plan: HandlerPlan;
+  readonly handler: number;
+  readonly handle: JobHandler;
+}
+
+export function cronOf({ offset, every }: SecondsRule): string {
+  return `${offset}/${every} * * * * *`;
+}
+
+export function drawAct({ context }: RunningProgram): Act {
+  let left = context.random();
+  return ODDS.find(([, odds]) => (left -= odds) < 0)?.[0] ?? 'returned';
+}
+
+/** A dead letter keeps the stack, so the real one would make a trace depend on paths of files. */
+function withFixedStack(error: Error): Error {
+  return Object.assign(error, { stack: `${error.name}: ${error.message}\n    at handler` });
 }
 
 export class JobProgram {
   readonly running: RunningProgram;
+  /** The date of its start. */
+  readonly startedAt: number;
   /** Resolves when a handler ends the process. */
   readonly crashed: Promise<void>;
-  /** By schedule, the latest date for which a run has begun here. */
-  readonly lastDates: Map<string, number> = new Map();
+  /** The runs that have begun here. */
+  readonly begun: (Begun & { readonly queue: string })[] = [];
+  /** The numbers of those whose handlers have not ended. */
+  readonly going: Set<number> = new Set();
   /** The job that this program runs until its signal aborts, although it is calm. */
   lingersOn: number | undefined = undefined;
   /** Lets the handler that lingers return. Undefined until one does. */
   endLingering: (() => void) | undefined = undefined;
-  /** The handlers of a calm program are quick, and only return or throw. */
-  readonly #isCalm: boolean;
+  readonly #manner: Manner;
+  readonly #handlers = new Set<Handler>();
   #crash!: () => void;
 
-  constructor(running: RunningProgram, schedules: readonly SchedulePlan[], isCalm: boolean) {
+  constructor(running: RunningProgram, plans: readonly HandlerPlan[], manner: Manner) {
     this.running = running;
-    this.#isCalm = isCalm;
+    this.startedAt = running.program.date();
+    this.#manner = manner;
     this.crashed = new Promise((resolve) => (this.#crash = resolve));
     running.lookAfterPauses();
-    running.spawn(async () => this.#declare(schedules));
+    running.spawn(async () => plans.forEach((plan) => this.#declare(plan)));
   }
 
-  #declare(schedules: readonly SchedulePlan[]): void {
-    const { program, context } = this.running;
-    const optionsOf = (key: string, more: Partial<Declaration>): WorkOptions => {
-      const concurrency = pick(context, [1, 2, 4]);
-      this.running.note('declare', { key, value: { program: program.name, concurrency, ...more } });
-      const timeout = this.#isCalm ? undefined : pick(context, TIMEOUTS_MS);
-      return { ...POLICY, concurrency, timeout, onError: () => {} };
-    };
-    for (const { name, ...limit } of QUEUES) {
-      const options = { ...optionsOf(name, limit), ...limit };
-      program.jobs.queue<JobData>(name).work((data, run) => this.#run(name, run, data), options);
-    }
-    for (const { name, rule, ...more } of schedules) {
-      const cron = `${rule.offset}/${rule.every} * * * * *`;
-      const options = { ...optionsOf(name, { rule, ...more }), ...more, cron };
-      program.jobs.cron(name, options, (run) => {
-        this.lastDates.set(name, Math.max(run.due.getTime(), this.lastDates.get(name) ?? 0));
-        return this.#run(name, run, undefined);
-      });
-    }
-  }
-
-  #drawAct(): Act {
-    let left = this.running.context.random();
-    return ODDS.find(([, odds]) => (left -= odds) < 0)?.[0] ?? 'returned';
-  }
-
-  async #run(key: string, given: JobRun, data: JobData | undefined): Promise<void> {
+  #declare(plan: HandlerPlan): void {
     const { running } = this;
-    const { program } = running;
-    const { id, token, attempt, due, signal } = given;
-    const run = running.newId();
-    const own = {
-      run,
-      program: program.name,
-      date: program.date(),
-      ...(data && { job: data.job }),
+    const { name: program, jobs } = running.program;
+    const { name: key, ...declared } = plan;
+    const { rule, isDrill: _, ...given } = declared;
+    const handler = running.newId();
+    const defaultMs = DEFAULT_TIMEOUT_MS[rule ? 'schedule' : 'queue'];
+    const abortsAfterMs = plan.timeout ?? defaultMs / (this.#manner.isHasty ? HASTE : 1);
+    const value: Declaration = { ...declared, program, handler, abortsAfterMs };
+    running.note('declare', { key, value });
+    const attempts = plan.retryFor === undefined ? POLICY.attempts : undefined;
+    const onError = (error: unknown, run: FailedRun): void => this.#failed(key, error, run);
+    const options = { ...POLICY, ...given, attempts, onError };
+    const work = (data: JobData | undefined, run: JobRun): Promise<number> =>
+      this.#run(key, handler, run, data);
+    const handle = rule
+      ? jobs.cron(key, { ...options, cron: cronOf(rule) }, (run) => work(undefined, run))
+      : jobs.queue<JobData>(key).work(work, options);
+    this.#handlers.add({ plan, handler, handle });
+  }
+
+  /** Stops one handler, and registers another for its name: at once, or after the stop. */
+  async renewHandler(): Promise<void> {
+    const { running } = this;
+    if (this.#handlers.size === 0) return;
+    const one = pick(running.context, [...this.#handlers]);
+    this.#handlers.delete(one);
+    running.note('unwork', { key: one.plan.name, value: one.handler });
+    const stopping = one.handle.stop();
+    if (running.context.random() < 0.5) await stopping;
+    try {
+      if (running.isWorking) this.#declare(one.plan);
+    } catch (error) {
+      // A program whose Worker has died stops its jobs by itself.
+      if ((error as HoldfastError).code !== 'stopped') throw error;
+    }
+    await stopping;
+  }
+
+  #failed(queue: string, error: unknown, { id, token, key, data, isLast }: FailedRun): void {
+    const job = (data as JobData | undefined)?.job;
+    const isPermanent = error instanceof PermanentError;
+    const value: Failure = {
+      id,
+      token,
+      isLast,
+      isPermanent,
+      ...(key && { key }),
+      ...(job && { job }),
     };
-    const value: Begun = { ...own, id, token, attempt, due: due.getTime() };
+    this.running.note('failed', { key: queue, value });
+  }
+
+  async #run(key: string, handler: number, given: JobRun, data?: JobData): Promise<number> {
+    const { running } = this;
+    const { program, context } = running;
+    const { acts } = this.#manner;
+    const { id, token, attempt, due } = given;
+    const run = running.newId();
+    const drawn = data?.act ?? drawAct(running);
+    const isChosen = acts === 'lingering' || (data !== undefined && data.job === this.lingersOn);
+    const act = isChosen ? 'lingers' : drawn;
+    const isBlind = act !== 'lingers' && (data?.isBlind ?? context.random() < BLIND);
+    const value: Begun = {
+      ...{ run, program: program.name, handler, date: program.date() },
+      ...{ id, token, attempt, due: due.getTime() },
+      ...(data && { job: data.job }),
+      ...(given.key && { key: given.key }),
+      ...(isBlind && { isBlind }),
+    };
     running.note('run', { key, value });
-    running.watch(run, { key, signal, isOfSession: false });
-    const act = data?.act ?? this.#drawAct();
-    if (data !== undefined && data.job === this.lingersOn) await this.#perform('lingers', signal);
-    else if (this.#isCalm) await program.pause(running.context.random() * MAX_CALM_WORK_MS);
-    else await this.#perform(act, signal);
+    this.begun.push({ ...value, queue: key });
+    this.going.add(run);
+    if (!isBlind) running.watch(run, { key, signal: given.signal, isOfSession: false });
+    if (isChosen || acts === 'any') await this.#perform(act, given);
+    else await program.pause(data?.forMs ?? context.random() * MAX_CALM_WORK_MS);
     const output: RunResult = act === 'threw' || act === 'permanent' ? act : 'returned';
     running.end(run, key);
     running.note('result', { key, value: run, output });
-    if (output === 'threw') throw new Error('the job has failed');
-    if (output === 'permanent') throw new PermanentError('the job cannot succeed');
+    this.going.delete(run);
+    if (output === 'threw') throw withFixedStack(new Error('the job has failed'));
+    if (output === 'permanent') throw withFixedStack(new PermanentError('the job cannot succeed'));
+    return run;
   }
 
-  async #perform(act: Act, signal: AbortSignal): Promise<void> {
+  async #perform(act: Act, given: JobRun): Promise<void> {
     const { program, context } = this.running;
-    await program.pause(act === 'ignores' ? IGNORING_MS : context.random() * MAX_WORK_MS);
-    if (act === 'lingers' && !signal.aborted) {
+    const isLong = act === 'ignores';
+    await program.pause(isLong ? pick(context, IGNORING_MS) : context.random() * MAX_WORK_MS);
+    if (act === 'lingers' && !given.signal.aborted) {
       await new Promise<void>((resolve) => {
         this.endLingering = resolve;
-        signal.addEventListener('abort', () => resolve());
+        given.signal.addEventListener('abort', () => resolve());
       });
     } else if (act === 'pauses') {
       this.running.inject('pause', pick(context, PAUSES_MS));
@@ -138,45 +201,5 @@ export class JobProgram {
       this.#crash();
       await new Promise(() => {});
     }
-  }
-
-  /** Adds a job of a random kind. */
-  async addAny(): Promise<void> {
-    const { program, context, newId } = this.running;
-    const queue = program.jobs.queue<JobData>(pick(context, [...QUEUES, QUEUES[0]]).name);
-    const job = newId();
-    const data = { job, ...(context.random() < 0.5 && { act: this.#drawAct() }) };
-    const delay = context.random() < 0.3 ? Math.ceil(context.random() * MAX_DELAY_MS) : 0;
-    const notBefore = program.date() + delay;
-    const when = delay === 0 ? {} : pick(context, [{ delay }, { at: new Date(notBefore) }]);
-    const value = { job, ...(delay > 0 && { notBefore }) };
-    if (context.random() < 0.7) {
-      const key = context.random() < 0.4 ? { key: pick(context, KEYS) } : {};
-      await this.#add(queue.name, { ...value, ...key }, () => queue.add(data, { ...when, ...key }));
-      return;
-    }
-    // No such key exists, so any other version fails the comparison.
-    const comparison = compare.version('absent').equals(context.random() < 0.8 ? 0 : 1);
-    await this.#add(queue.name, { ...value, isInTransaction: true }, async () => {
-      const operations = [await queue.op(data, when), op.put(ADDED + job, '')] as const;
-      const outcome = await program.registry
-        .txn()
-        .if(comparison)
-        .then(...operations)
-        .commit();
-      return outcome.succeeded ? outcome.results[0] : null;
-    });
-  }
-
-  /** Adds a job that this program runs until its signal aborts. It succeeds in any other. */
-  async addLingering(): Promise<boolean> {
-    const job = (this.lingersOn = this.running.newId());
-    const queue = this.running.program.jobs.queue<JobData>(QUEUES[0].name);
-    return await this.#add(queue.name, { job }, () => queue.add({ job, act: 'returned' }));
-  }
-
-  async #add(key: string, value: Addition, call: () => Promise<AddedJob | null>): Promise<boolean> {
-    const { context } = this.running;
-    return Boolean(await context.invoke('add', { key, value }, call, (output) => ({ output })));
   }
 }

@@ -1,0 +1,135 @@
+/** Fixed scenarios of the workload `jobs`, for what random programs reach too seldom. */
+import type { ProgramKind } from '../../checkers/callers/records.ts';
+import { POLICY, PROGRESS_MS, type Served } from '../../checkers/queues/records.ts';
+import { OWN_TTL_MS } from '../holds/programs.ts';
+import { pick } from '../random-choice.ts';
+import { add, addAny, addLingering, get } from './job-calls.ts';
+import { IGNORING_MS, type HandlerPlan, type JobData, type JobProgram } from './job-program.ts';
+import { POLL_MS, stop, until, type Context, type Service } from './service.ts';
+
+/** A job is repeated within this time after its process was paused. */
+const REPEATED_MS = 4_000;
+/** A run ends this long after its own timeout, even if its handler goes on. */
+const ABANDONED_MS = 2_000;
+const KEEP_MS = 600;
+/** In a healed cluster, a drill waits this long for each step. It is more than the rules allow. */
+const STEP_MS = PROGRESS_MS + 1_000;
+
+const DRILL = { concurrency: 4, isDrill: true } as const;
+const ORPHANS = { ...DRILL, name: 'orphans' };
+const BEATS = {
+  ...DRILL,
+  name: 'beats',
+  rule: { every: 1, offset: 0 },
+  overlap: 'skip',
+  missed: 'skip',
+} as const;
+const OVERDUE = { ...DRILL, name: 'overdue', concurrency: 1 };
+const LATE = { ...DRILL, name: 'late', timeout: 300 };
+const PATIENT = {
+  ...DRILL,
+  name: 'patient',
+  retryFor: 1_500,
+  keep: { done: KEEP_MS, dead: KEEP_MS },
+};
+
+/**
+ * Begins each run with a lost session and with unknown outcomes. One program is paused until a
+ * second one has repeated its job. That one is then cut off while it adds a job and ends another.
+ */
+export async function loseSessions(service: Service, context: Context): Promise<void> {
+  const waitFor = (holds: () => boolean) => until(context, () => context.stopped() || holds());
+  await waitFor(() => context.programs.hasNewestLevel());
+  const lingers = async (jobs: JobProgram): Promise<void> => {
+    if (await addLingering(jobs)) await waitFor(() => jobs.endLingering !== undefined);
+  };
+  const paused = await service.start(context, 'client', 0);
+  if (paused === undefined) return;
+  await lingers(paused);
+  paused.running.inject('pause', REPEATED_MS);
+  const cut = await service.start(context, 'client', 0);
+  await context.pause(REPEATED_MS + POLL_MS);
+  paused.running.exit();
+  if (cut === undefined) return;
+  await lingers(cut);
+  const ending = context.pause(POLL_MS).then(() => cut.endLingering?.());
+  const outage = { type: 'lost', outageMs: 2 * OWN_TTL_MS } as const;
+  await Promise.all([context.programs.interrupting(outage, () => addAny(cut.running)), ending]);
+  cut.running.exit();
+}
+
+/** Resolves to the job's id, unless memory is short. */
+async function addTo(
+  { running }: JobProgram,
+  { name }: HandlerPlan,
+  data: Omit<JobData, 'job'>,
+): Promise<string | undefined> {
+  const job = running.newId();
+  return (await add(running, name, { job }, { act: 'returned', isBlind: false, ...data, job }))?.id;
+}
+
+/**
+ * A voter ends while it runs two jobs and a date, and stays away, with as many others as a majority
+ * can spare. One of the voters that are left must go on. If none can be spared, a client ends.
+ * @returns the date at which it began
+ */
+export async function loseVoter(service: Service, context: Context): Promise<number> {
+  const { programs, connections } = context;
+  await until(context, () => programs.voters().length > 0);
+  const left = [...programs.voters()];
+  // A new leader may have a wrong clock.
+  const spare = connections.hasTrueDates ? Math.floor((left.length - 1) / 2) : 0;
+  const away = Array.from({ length: spare }, () => {
+    return left.splice(Math.floor(context.random() * left.length), 1)[0]!;
+  });
+  const start = (node: string | undefined, acts: 'calm' | 'lingering'): Promise<JobProgram> => {
+    const kind: ProgramKind = node === undefined ? 'client' : 'embedded';
+    return service.startOwn(context, kind, [ORPHANS, BEATS], { acts, isHasty: false }, node);
+  };
+  const victim = await start(away[0], 'lingering');
+  const work = { forMs: POLL_MS };
+  const ids = [await addTo(victim, ORPHANS, work), await addTo(victim, ORPHANS, work)];
+  const count = ids.filter(Boolean).length + 1;
+  const isReady = await until(context, () => victim.going.size >= count, STEP_MS);
+  const heir = await start(pick(context, left), 'calm');
+  victim.running.exit();
+  for (const node of away) programs.endForGood(node);
+  const { program } = heir.running;
+  const serves = (): Promise<boolean> =>
+    program.registry.put('serves', '').then(Boolean, () => false);
+  if (spare > 0) await until(context, serves, STEP_MS);
+  const served: Served = { program: program.name, from: program.date(), away };
+  const hasGoneOn = (): boolean =>
+    victim.begun.every(({ id }) => heir.begun.some((run) => run.id === id)) &&
+    heir.begun.some(({ queue, due }) => queue === BEATS.name && due > served.from) &&
+    heir.going.size === 0;
+  await until(context, hasGoneOn, STEP_MS);
+  if (isReady) context.note('served', { value: served });
+  await stop(heir);
+  await until(context, () => away.map((node) => programs.restart(node)).every(Boolean));
+  return victim.startedAt;
+}
+
+/** In a healed cluster, handlers outlast their timeouts, `retryFor` passes, and ended jobs expire. */
+export async function outlast(service: Service, context: Context): Promise<void> {
+  const manner = { acts: 'calm', isHasty: true } as const;
+  const jobs = await service.startOwn(context, 'client', [OVERDUE, LATE, PATIENT], manner);
+  const see = async (plan: HandlerPlan, data: Omit<JobData, 'job'>): Promise<void> => {
+    const id = await addTo(jobs, plan, data);
+    if (id === undefined) return;
+    const isGone = async (): Promise<boolean> => {
+      await context.pause(POLL_MS);
+      return (await get(jobs.running, plan.name, { id })) === undefined;
+    };
+    await until(context, isGone, STEP_MS / 2);
+  };
+  const lateMs = LATE.timeout + ABANDONED_MS + POLICY.retryDelay / 2;
+  await Promise.all([
+    see(OVERDUE, { isBlind: true, forMs: IGNORING_MS[1] }),
+    context.pause(POLL_MS).then(() => see(OVERDUE, {})),
+    see(LATE, { isBlind: true, forMs: lateMs }),
+    see(PATIENT, { act: 'threw' }),
+    see(PATIENT, {}),
+  ]);
+  await stop(jobs);
+}
