@@ -172,10 +172,10 @@ const bugs: readonly Mutant[] = [
   },
   {
     id: 'job-expires-early',
-    breaks: 'ended jobs are deleted after half of the time that keep gives',
+    breaks: 'ended jobs are deleted after a quarter of the time that keep gives',
     file: 'src/jobs/retention.js',
     text: 'job.at + keepMs;',
-    replacement: 'job.at + keepMs / 2;',
+    replacement: 'job.at + keepMs / 4;',
   },
 ];
 

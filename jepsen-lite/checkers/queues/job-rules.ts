@@ -49,7 +49,7 @@ export const nothingRunsEarly: Rule<JobsView> = ({ adds, runs, hasTrueDates }) =
   });
 };
 
-/** Only `replace` gets a key between the addition of another job with it and that job's last run. */
+/** Only `replace` gets a key between the addition of a job with it and that job's last run. */
 export const keysAreUnique: Rule<JobsView> = ({ eras }) =>
   first(eras, ({ adds, jobs, named }) => {
     const isDiscardedBefore = ({ key, add }: Add): boolean =>

@@ -96,7 +96,7 @@ export const supersededJobsRest: Rule<JobsView> = ({ eras, adds, hasTrueDates, n
   );
 };
 
-/** `get` finds the job of an acknowledged addition or a newer one, until a run or discard ends it. */
+/** `get` finds an acknowledged job or a newer one, until a run or a discard ends it. */
 export const getFindsNewest: Rule<JobsView> = ({ eras, adds }) => {
   const addOf = byJob(adds);
   return first(eras, (era) =>

@@ -1,4 +1,4 @@
-/** The rules for the ends of runs: what counts as a success, what `onError` learns, what is kept. */
+/** The rules for the ends of runs: successes, what `onError` learns, and what is kept. */
 import { first, msText } from '../callers/rules.ts';
 import type { Rule } from '../rules.ts';
 import { POLICY, type Found } from './records.ts';
@@ -32,7 +32,7 @@ export const successesCount: Rule<JobsView> = ({ eras, hasTrueDates }) =>
     }),
   );
 
-/** Whether `retryFor` has passed at a failure; undefined if that is too close to tell. */
+/** Whether `retryFor` has passed at a failure; undefined within the error of dates. */
 function isOutOfTime({ id, failure, declared }: Run, era: Era): boolean | undefined {
   const firstNs = era.jobs.get(id)![0]!.failure?.failed.call ?? NaN;
   const overNs = failure!.failed.call - firstNs - declared.retryFor! * NS_PER_MS;

@@ -38,7 +38,7 @@ export interface Add extends Addition {
 /** The part of a history that belongs to one cluster: the first one, or a restored one. */
 export interface Era {
   /** Returns the operations with this name, in the order of their calls. */
-  named(name: string): readonly Operation[];
+  readonly named: (name: string) => readonly Operation[];
   readonly adds: readonly Add[];
   /** In the order of their tokens. */
   readonly runs: readonly Run[];
@@ -56,7 +56,7 @@ export interface JobsView {
   readonly hasTrueDates: boolean;
   readonly hasMemoryLimit: boolean;
   /** Converts a date of a program into the time of the history. */
-  nsOf(date: number): number;
+  readonly nsOf: (date: number) => number;
 }
 
 export const NS_PER_MS = 1e6;

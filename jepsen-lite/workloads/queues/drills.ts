@@ -11,7 +11,7 @@ import { POLL_MS, stop, until, type Context, type Service } from './service.ts';
 const REPEATED_MS = 4_000;
 /** A run ends this long after its own timeout, even if its handler goes on. */
 const ABANDONED_MS = 2_000;
-const KEEP_MS = 600;
+const KEEP_MS = 1_000;
 /** In a healed cluster, a drill waits this long for each step. It is more than the rules allow. */
 const STEP_MS = PROGRESS_MS + 1_000;
 
@@ -110,7 +110,7 @@ export async function loseVoter(service: Service, context: Context): Promise<num
   return victim.startedAt;
 }
 
-/** In a healed cluster, handlers outlast their timeouts, `retryFor` passes, and ended jobs expire. */
+/** In a healed cluster, handlers outlast timeouts, `retryFor` passes, and ended jobs expire. */
 export async function outlast(service: Service, context: Context): Promise<void> {
   const manner = { acts: 'calm', isHasty: true } as const;
   const jobs = await service.startOwn(context, 'client', [OVERDUE, LATE, PATIENT], manner);

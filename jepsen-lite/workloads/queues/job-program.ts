@@ -163,9 +163,13 @@ export class JobProgram {
     const isChosen = acts === 'lingering' || (data !== undefined && data.job === this.lingersOn);
     const act = isChosen ? 'lingers' : drawn;
     const isBlind = act !== 'lingers' && (data?.isBlind ?? context.random() < BLIND);
+    const own = { run, program: program.name, handler, date: program.date() };
     const value: Begun = {
-      ...{ run, program: program.name, handler, date: program.date() },
-      ...{ id, token, attempt, due: due.getTime() },
+      ...own,
+      id,
+      token,
+      attempt,
+      due: due.getTime(),
       ...(data && { job: data.job }),
       ...(given.key && { key: given.key }),
       ...(isBlind && { isBlind }),
