@@ -7,6 +7,7 @@ import { until } from './listings.mjs';
 const ADD_EVERY_MS = 100;
 /** What the page "Jobs" promises for the repeat after a kill. */
 const REPEAT_WITHIN_MS = 60_000;
+const RESTART_MS = 10_000;
 
 /** Version 0 has no queue. Each later one has another rule. */
 const DECLARATIONS = `
@@ -94,17 +95,20 @@ export async function killDuringJob(scenario) {
   return 1;
 }
 
-/** The replica that the job has ended is replaced only after the job is due again. */
+/** Each replica that the job ends is replaced after the first back-off of Kubernetes. */
 export async function poisonJob(scenario) {
   const { start, services, jobs } = await begin(scenario, 1);
   const { id } = await jobs.queue('work').add('poison');
-  const job = async () => (await jobs.list({ queue: 'work' }).catch(() => []))[0];
-  const { due } = await until('its first run is lost', async () => (await job())?.error && job());
-  await sleep(due + 3_000 - Date.now());
-  assert.equal(services.filter(({ hasEnded }) => hasEnded).length, 1);
-  // The job may end the new replica before that listens.
-  void start(1).catch(() => undefined);
-  await until('it is a dead letter', async () => (await job())?.state === 'dead');
+  const ended = () => services.filter(({ hasEnded }) => hasEnded);
+  for (let run = 1; run <= 2; run++) {
+    const victim = await until(`run ${run} ends its process`, () => ended()[0]);
+    await sleep(RESTART_MS);
+    assert.equal(ended().length, 1, 'the job has cost the majority');
+    services[services.indexOf(victim)] = await start(1);
+  }
+  await until('it is a dead letter', async () => (await jobs.get(id))?.state === 'dead');
+  assert.deepEqual(ended(), []);
   assert.equal(runsOf(scenario).filter((run) => run.id === id).length, 2);
+  assert.doesNotMatch(scenario.log.join(''), /lost its majority/);
   return 1;
 }
