@@ -18,7 +18,7 @@ import type { Context } from './queues/service.ts';
 import { pick } from './random-choice.ts';
 import type { CreateWorkload } from './workload.ts';
 
-const MAX_REST_MS = 700;
+const MAX_REST_MS = 1_000;
 const MAX_LIFE_MS = 8_000;
 /** The share of a program's steps in which it replaces a handler. */
 const RENEWALS = 0.06;

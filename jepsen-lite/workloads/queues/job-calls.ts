@@ -27,7 +27,7 @@ const HANDLES = [
   { key: 'dated', cronShare: 1, isDiscarded: false },
   { key: 'mixed', cronShare: 0.3, isDiscarded: true },
 ] as const;
-const RULES = [0, 1].map((offset) => ({ every: 2, offset }));
+const RULES = [0, 1].map((offset) => ({ every: 3, offset }));
 const MAX_DELAY_MS = 1_500;
 const MAX_GAP_MS = 100;
 
