@@ -21,7 +21,7 @@ import type { CreateWorkload } from './workload.ts';
 const MAX_REST_MS = 1_000;
 const MAX_LIFE_MS = 8_000;
 /** The share of a program's steps in which it replaces a handler. */
-const RENEWALS = 0.06;
+const RENEWALS = 0.1;
 /** In a healed cluster, the rule of a new program applies after this time. */
 const DEPLOY_MS = 1_000;
 const DEPLOYED_MS = 2_000;
@@ -137,6 +137,7 @@ async function audit(last: JobProgram, calm: readonly JobProgram[]): Promise<voi
     return jobs;
   };
   const hasResumed = async (): Promise<boolean> => {
+    if (!connections.hasTrueDates) return true;
     const runs = calm.flatMap(({ begun }) => begun);
     const hasNewDate = (name: string): boolean =>
       runs.some(({ queue, due }) => queue === name && due > calm[0]!.startedAt);
@@ -147,8 +148,7 @@ async function audit(last: JobProgram, calm: readonly JobProgram[]): Promise<voi
     (await all()).every(({ state, data, rule, due }) => {
       return state === 'dead' || !data || rule !== undefined || due > program.date() + BACKLOG_MS;
     });
-  if (connections.hasTrueDates) await until(context, hasResumed, BACKLOG_MS / 2);
-  await until(context, isWorkedOff);
+  await until(context, async () => (await hasResumed()) && (await isWorkedOff()));
   const served: Served = { program: program.name, from: last.startedAt, away: [] };
   context.note('served', { value: served });
   const repeating = (await all()).flatMap(({ rule, key }) => (rule ? key! : []));

@@ -39,6 +39,7 @@ export const queuesChecker: Checker = ruleChecker({
     keys.getFindsNewest,
     keys.repeatsFollowRules,
     keys.repeatsGoOn,
+    keys.datesFollowEachOther,
     jobs.transactionsAreAtomic,
     jobs.nothingIsLost,
     jobs.queuesAreWorkedOff,

@@ -2,7 +2,7 @@
 import type { Operation } from '../../history/operation.ts';
 import { first } from '../callers/rules.ts';
 import type { Rule } from '../rules.ts';
-import { matches, type Dates, type Found } from './records.ts';
+import { matches, PROGRESS_MS, type Dates, type Found } from './records.ts';
 import { about, DATE_ERROR_MS } from './run-rules.ts';
 import { addText, groupBy, nameOf, NS_PER_MS } from './view.ts';
 import type { Add, Era, JobsView, Run } from './view.ts';
@@ -161,3 +161,18 @@ export const repeatsGoOn: Rule<JobsView> = ({ eras, hasTrueDates }) =>
       return { message, operations: [one.add, dormant] };
     });
   });
+
+/** In a healed cluster, the next date follows each run of a rule, until a call about its key. */
+export const datesFollowEachOther: Rule<JobsView> = ({ eras, hasTrueDates }) =>
+  first(hasTrueDates ? eras : [], (era) =>
+    first(era.adds, (one) => {
+      const last = one.rule && era.runs.findLast(({ key }) => key === one.key);
+      if (last?.job !== one.job || !last.isCalm || last.end === undefined) return undefined;
+      const discards = era.named('discard').filter(({ value }) => value === one.key);
+      const calls = [...discards, ...replacementsOf(one, era.adds).map(({ add }) => add)];
+      const later = calls.filter((call) => call !== one.add && endOf(call) > one.add.call);
+      const waitedNs = Math.min(...later.map(({ call }) => call)) - last.end.call;
+      if (later.length === 0 || waitedNs <= PROGRESS_MS * NS_PER_MS) return undefined;
+      return about(`no date of the rule of ${addText(one)} followed ${nameOf(last)}`, last);
+    }),
+  );

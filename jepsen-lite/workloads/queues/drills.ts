@@ -3,14 +3,17 @@ import type { ProgramKind } from '../../checkers/callers/records.ts';
 import { POLICY, PROGRESS_MS, type Served } from '../../checkers/queues/records.ts';
 import { OWN_TTL_MS } from '../holds/programs.ts';
 import { pick } from '../random-choice.ts';
-import { add, addAny, addLingering, get } from './job-calls.ts';
-import { IGNORING_MS, type HandlerPlan, type JobData, type JobProgram } from './job-program.ts';
+import { add, addAny, addLingering, discard, get } from './job-calls.ts';
+import { cronOf, IGNORING_MS } from './job-program.ts';
+import type { HandlerPlan, JobData, JobProgram } from './job-program.ts';
 import { POLL_MS, stop, until, type Context, type Service } from './service.ts';
 
 /** A job is repeated within this time after its process was paused. */
 const REPEATED_MS = 4_000;
 /** A run ends this long after its own timeout, even if its handler goes on. */
 const ABANDONED_MS = 2_000;
+/** Less than any message takes. */
+const MOMENT_MS = 0.01;
 const KEEP_MS = 1_000;
 /** In a healed cluster, a drill waits this long for each step. It is more than the rules allow. */
 const STEP_MS = PROGRESS_MS + 1_000;
@@ -26,6 +29,8 @@ const BEATS = {
 } as const;
 const OVERDUE = { ...DRILL, name: 'overdue', concurrency: 1 };
 const LATE = { ...DRILL, name: 'late', timeout: 300 };
+const DOOMED = { ...DRILL, name: 'doomed' };
+const RENEWED = { ...DRILL, name: 'renewed' };
 const PATIENT = {
   ...DRILL,
   name: 'patient',
@@ -113,7 +118,7 @@ export async function loseVoter(service: Service, context: Context): Promise<num
 /** In a healed cluster, handlers outlast timeouts, `retryFor` passes, and ended jobs expire. */
 export async function outlast(service: Service, context: Context): Promise<void> {
   const manner = { acts: 'calm', isHasty: true } as const;
-  const jobs = await service.startOwn(context, 'client', [OVERDUE, LATE, PATIENT], manner);
+  const jobs = await service.startOwn(context, 'client', [OVERDUE, LATE, DOOMED, PATIENT], manner);
   const see = async (plan: HandlerPlan, data: Omit<JobData, 'job'>): Promise<void> => {
     const id = await addTo(jobs, plan, data);
     if (id === undefined) return;
@@ -130,6 +135,31 @@ export async function outlast(service: Service, context: Context): Promise<void>
     see(LATE, { isBlind: true, forMs: lateMs }),
     see(PATIENT, { act: 'threw' }),
     see(PATIENT, {}),
+    outlastDeath(jobs),
+    stopDuringClaim(jobs),
   ]);
   await stop(jobs);
+}
+
+/** A job with `cron` becomes a dead letter at each date. It is discarded after the second. */
+async function outlastDeath({ running, begun }: JobProgram): Promise<void> {
+  const [job, key, { rule }] = [running.newId(), DOOMED.name, BEATS];
+  const options = { key, cron: cronOf(rule) };
+  if (!(await add(running, DOOMED.name, { job, key, rule }, { job, act: 'permanent' }, options)))
+    return;
+  const hasRepeated = (): boolean => begun.filter((run) => run.job === job).length > 1;
+  await until(running.context, hasRepeated, STEP_MS + 1_000);
+  await discard(running, key, DOOMED.name);
+}
+
+/** A handler is stopped while its first claim is on the way. Its successor must get the job. */
+async function stopDuringClaim(jobs: JobProgram): Promise<void> {
+  const { context, program } = jobs.running;
+  const id = await addTo(jobs, RENEWED, {});
+  if (id === undefined) return;
+  await program.pause(POLL_MS / 2);
+  jobs.declare(RENEWED);
+  await program.pause(MOMENT_MS);
+  await jobs.renewHandler(RENEWED.name);
+  await until(context, () => jobs.begun.some((run) => run.id === id), STEP_MS);
 }

@@ -103,9 +103,13 @@ export function add(
   return context.invoke('add', { key: queue, value }, call, (output) => ({ output }));
 }
 
-export async function discard({ program, context }: RunningProgram, key: string): Promise<void> {
-  const call = (): Promise<boolean> => program.jobs.queue(KEYED).discard(key);
-  await context.invoke('discard', { key: KEYED, value: key }, call, (output) => ({ output }));
+export async function discard(
+  { program, context }: RunningProgram,
+  key: string,
+  queue: string = KEYED,
+): Promise<void> {
+  const call = (): Promise<boolean> => program.jobs.queue(queue).discard(key);
+  await context.invoke('discard', { key: queue, value: key }, call, (output) => ({ output }));
 }
 
 export function get(

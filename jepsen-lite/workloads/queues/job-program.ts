@@ -97,10 +97,10 @@ export class JobProgram {
     this.#manner = manner;
     this.crashed = new Promise((resolve) => (this.#crash = resolve));
     running.lookAfterPauses();
-    running.spawn(async () => plans.forEach((plan) => this.#declare(plan)));
+    running.spawn(async () => plans.forEach((plan) => this.declare(plan)));
   }
 
-  #declare(plan: HandlerPlan): void {
+  declare(plan: HandlerPlan): void {
     const { running } = this;
     const { name: program, jobs } = running.program;
     const { name: key, ...declared } = plan;
@@ -122,16 +122,17 @@ export class JobProgram {
   }
 
   /** Stops one handler, and registers another for its name: at once, or after the stop. */
-  async renewHandler(): Promise<void> {
+  async renewHandler(name?: string): Promise<void> {
     const { running } = this;
-    if (this.#handlers.size === 0) return;
-    const one = pick(running.context, [...this.#handlers]);
+    const all = [...this.#handlers].filter(({ plan }) => plan.name === (name ?? plan.name));
+    if (all.length === 0 || !running.isWorking) return;
+    const one = pick(running.context, all);
     this.#handlers.delete(one);
     running.note('unwork', { key: one.plan.name, value: one.handler });
     const stopping = one.handle.stop();
     if (running.context.random() < 0.5) await stopping;
     try {
-      if (running.isWorking) this.#declare(one.plan);
+      if (running.isWorking) this.declare(one.plan);
     } catch (error) {
       // A program whose Worker has died stops its jobs by itself.
       if ((error as HoldfastError).code !== 'stopped') throw error;
