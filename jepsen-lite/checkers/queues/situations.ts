@@ -30,11 +30,11 @@ const calls =
   (name: string, test: (call: Operation) => boolean): Find =>
   ({ eras }) =>
     eras.flatMap((era) => era.named(name)).filter(test);
-/** The successes under faults that came after `onError`, and that no run followed. */
+/** The successes that came after `onError`, and that no run followed. */
 const lateSuccesses: Find = ({ eras: [era] }) =>
   [...era!.jobs.values()]
     .map((all) => all.at(-1)!)
-    .filter(({ result, failure, isCalm }) => result === 'returned' && failure && !isCalm);
+    .filter(({ result, failure }) => result === 'returned' && failure);
 /** The successes of handlers that were paused for longer than their session lasts. */
 const blockedSuccesses: Find = ({ eras: [era] }) =>
   era!.runs.filter((run) => {
