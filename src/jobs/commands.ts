@@ -37,7 +37,13 @@ function idleJob(queues: Queues, id: string): Job | undefined {
 
 function retry(queues: Queues, job: Job | undefined): boolean {
   if (job === undefined || job.lane === Lane.done) return false;
-  if ((withKey(queues.state, 'keys', job) ?? job).number !== job.number) return false;
+  const holder = withKey(queues.state, 'keys', job) ?? job;
+  if (holder.number !== job.number) {
+    if (holder.rule === undefined || holder.attempt > 0) return false;
+    // The next date of a rule always has the key. It waits behind the retry, and is planned again.
+    const after = holder.lane === Lane.unplanned ? holder.due : holder.due - 1;
+    queues.change(holder, { lane: Lane.blocked, at: after, due: after });
+  }
   // An operator who asks for a run takes the risk that it ends a process.
   clearSuspicion(queues, job.queue);
   const past = { detail: undefined, failingSince: undefined, isSuspect: undefined };
@@ -61,18 +67,18 @@ function discard(queues: Queues, id: string): boolean {
   return true;
 }
 
-/** Discards the waiting jobs with a key. A running one goes on, but its repetition ends. */
+/** Discards the waiting jobs with a key. A running one goes on, but is not repeated. */
 function discardKeyed(queues: Queues, queue: string, key: string): boolean {
   queues.authorize('write', queue);
   const blocked = withKey(queues.state, 'blockedKeys', { queue, key });
   if (blocked !== undefined) queues.remove(blocked);
   const holder = withKey(queues.state, 'keys', { queue, key });
   if (holder === undefined) return false;
-  if (holder.lane !== Lane.running) queues.remove(holder);
-  else if (holder.rule) queues.change(holder, { rule: undefined, isDiscarded: true });
-  else return blocked !== undefined;
+  const isRunning = holder.lane === Lane.running;
+  if (isRunning) queues.change(holder, { rule: undefined, isDiscarded: true });
+  else queues.remove(holder);
   queues.closeIfUnused(queue);
-  return true;
+  return !isRunning || blocked !== undefined || holder.rule !== undefined;
 }
 
 function runNow(queues: Queues, name: string): { id: string; added: boolean } | null {

@@ -59,7 +59,7 @@ export function fail(queues: Queues, job: Job, failure: Failure): void {
     // A job is retried only until its replacement is due. After a loss it is repeated in any case,
     // or a job that ends its process would escape `lostRuns` with each replacement.
     const next = withKey(state, 'blockedKeys', job);
-    if (next && !next.rule && next.due <= retryAt && lost === job.lost) return queues.remove(job);
+    if (next && next.due <= retryAt && lost === job.lost) return queues.remove(job);
     const failingSince = queues.has('jobRetention') ? (job.failingSince ?? date) : undefined;
     return queues.enqueue(job, retryAt, { error, lost, failingSince });
   }

@@ -204,7 +204,9 @@ export class Queues {
     const [name, id] = [`${job.queue}:${job.key}`, idOf(job)];
     if (from !== undefined && state[from].get(name) === id) state[from].delete(name);
     if (to !== undefined) state[to].set(name, id);
-    const next = from === 'keys' ? withKey(state, 'blockedKeys', job) : undefined;
+    if (to === 'keys') state.endedKeys.delete(name);
+    const isFree = from === 'keys' && to !== 'blockedKeys';
+    const next = isFree ? withKey(state, 'blockedKeys', job) : undefined;
     if (next !== undefined) this.change(next, { lane: next.rule ? Lane.unplanned : Lane.waiting });
   }
 }

@@ -49,7 +49,7 @@ export interface Job {
   readonly overdueToken?: number | undefined;
   /** At its end, another job with its key and data is added for the next date of this rule. */
   readonly rule?: RepeatRule | undefined;
-  /** Its repetition was discarded during this run, which gets no retry. */
+  /** Its key was discarded during this run, which gets no retry. */
   readonly isDiscarded?: true | undefined;
   /** The majority was lost while it ran, or an earlier date of its rule has lost two processes. */
   readonly isSuspect?: true | undefined;
@@ -100,7 +100,7 @@ export interface JobsState {
   /** The last job number, token or serial; 0 only before the first command. */
   counter: number;
   voters: VoterView;
-  /** At level 5: the latest run of a job that had lost one. No other begins until `until`. */
+  /** The latest run of a job that had lost one. It holds others back until the date `until`. */
   trial: { readonly token: number; readonly until: number };
   /** By id, which is `queue:number`. */
   readonly jobs: StateMap<string, Job>;

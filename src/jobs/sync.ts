@@ -11,9 +11,9 @@ import { fail, giveBack, succeed } from './outcomes.ts';
 import type { Queues } from './queues.ts';
 import { expire } from './retention.ts';
 import { dateRequest, fire, nextDate, plan, planRepeats } from './schedules.ts';
-import { firstIn, idOf, jobsIn, Lane, type Job } from './state.ts';
+import { idOf, jobsIn, Lane, type Job } from './state.ts';
 import { noteTrial } from './suspicion.ts';
-import { isRepeating, nextJob } from './turns.ts';
+import { nextJob, noteRepeat } from './turns.ts';
 import { declare, leave, noteFailure, undeclare, workerOf } from './workers.ts';
 
 /** The most bytes of claims in one result. The largest job fits. */
@@ -34,7 +34,6 @@ interface Budget {
 export function sync(queues: Queues, command: Fields): JobClaims[] {
   const { state, call } = queues;
   const worker = workerOf(queues, command['worker']);
-  const wasRepeating = isRepeating(queues);
   const freed = new Set(list(command['ended'], 'ended').map((end) => endRun(queues, end)));
   if (command['holds'] !== undefined) {
     const holds = new Set(list(command['holds'], 'holds'));
@@ -42,9 +41,6 @@ export function sync(queues: Queues, command: Fields): JobClaims[] {
       ...jobsIn(state, name, Lane.running, call.session),
     ]);
     for (const job of runs) if (!holds.has(job.token)) giveBack(queues, job);
-  }
-  if (wasRepeating && !isRepeating(queues)) {
-    for (const name of worker.queues) if (firstIn(state, name, Lane.lost)) freed.add(name);
   }
   for (const name of list(command['leaves'] ?? [], 'leaves')) undeclare(queues, queueName(name));
   if (command['isLeaving'] === true) leave(queues, call.session, true);
@@ -151,13 +147,11 @@ function record(queues: Queues, name: string, want: Fields): void {
 }
 
 function claim(queues: Queues, job: Job): ClaimedJob {
-  const { state, call } = queues;
+  const { state } = queues;
   const { token, attempt, due, number, traceparent = null } = queues.claim(job);
   const id = idOf(job);
   if (job.lane === Lane.lost && !queues.has('isolatedRepeats')) noteTrial(queues, token);
-  else if (job.lane === Lane.lost) {
-    state.workers.set(call.session, { ...state.workers.get(call.session)!, repeats: id });
-  }
+  else if (job.lane === Lane.lost) noteRepeat(queues, id);
   // The number of a scheduled run is its date, and that of a run by hand is in microseconds.
   const dated = job.isScheduled && number <= LAST_DATE ? number : due;
   return [id, token, attempt, dated, state.data.get(id)!, traceparent, ...extrasOf(queues, job)];

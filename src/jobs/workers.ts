@@ -6,6 +6,7 @@ import type { Queues } from './queues.ts';
 import { reconcile } from './schedules.ts';
 import { idOf, jobsIn, Lane, type Job, type Worker } from './state.ts';
 import { clearSuspicion, suspect } from './suspicion.ts';
+import { beginTrial } from './turns.ts';
 
 /** The heap that a worker's declaration of one queue may take. */
 const DECLARATION_BYTES = 4_096;
@@ -122,6 +123,7 @@ function recentFailures({ date }: Queues, { failures = [], isLeaving }: Worker):
 /** Their retries would come sooner than the voter can restart, and may end the next one. */
 function postpone(queues: Queues, session: number, ids: readonly string[]): void {
   const { state, date } = queues;
+  beginTrial(queues, session);
   for (const id of ids) {
     const job = state.jobs.get(id);
     if (job === undefined || job.lane > Lane.waiting) continue;

@@ -80,10 +80,12 @@ test('[JOB-40] dead letters are listed as text, and retried or discarded', async
   await client.jobs.stop();
   assert.match(await ok('jobs'), /^mails +- +- +- +1 +0 +0 +0 +no worker$/m);
   assert.equal(await ok('jobs', 'discard', '--all', 'mails'), '0 discarded\n');
+  await queue.add(0, { key: 'digest', cron: '@weekly' });
   assert.equal(
     await ok('jobs', 'discard', '--all', 'mails', '--state', 'waiting'),
     '1 discarded\n',
   );
+  assert.equal(await queue.discard('digest'), true, 'a backlog does not include the rules');
 });
 
 test('[JOB-44] a job is shown by its id or key, and cannot control the terminal', async () => {

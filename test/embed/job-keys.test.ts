@@ -110,6 +110,39 @@ test('[JOB-29] a job with cron repeats in its time zone, also after a dead lette
   assert.deepEqual([runs.length, (await jobs.list()).map(({ state }) => state)], [3, ['dead']]);
 });
 
+test('[JOB-28] a discard cancels the retries of a run, and get forgets older jobs', async () => {
+  const { jobs, queue, seen, note } = begin();
+  const [opened, open] = gate();
+  const errors: Record<string, Error> = { a: new PermanentError('no'), b: new Error('later') };
+  queue.work(
+    (data) => note(data) && opened.then(() => Promise.reject(errors[String(data)])),
+    quiet,
+  );
+  await queue.add('b', { key: 'other' });
+  await queue.add('a', { key: 'k' });
+  await jobs.advance();
+  assert.equal(await queue.discard('other'), false);
+  open();
+  await jobs.advance('1h');
+  assert.deepEqual([seen, (await queue.get('k'))?.state], [['b at 0', 'a at 0'], 'dead']);
+  await queue.add('c', { key: 'k', delay: '1h' });
+  await queue.discard('k');
+  assert.equal(await queue.get('k'), undefined);
+});
+
+test('[JOB-29] the dead letter of a date can be retried, and the next date stays', async () => {
+  const { jobs, queue, seen, note } = begin();
+  queue.work((data) => note(data) === 1 && Promise.reject(new PermanentError('no')), quiet);
+  await queue.add('a', { key: 'k', cron: '*/10 * * * *' });
+  await jobs.advance('11m');
+  await queue.add('b', { ...replace, cron: '*/10 * * * *' });
+  const [dead] = await jobs.list({ state: 'dead' });
+  assert.equal(await jobs.retry(dead!.id), true);
+  assert.equal((await queue.get('k'))?.due, +now + 1_200_000);
+  await jobs.advance('20m');
+  assert.deepEqual(seen, ['a at 600', 'a at 660', 'b at 1200', 'b at 1800']);
+});
+
 test('[JOB-29] a replacement changes the rule, but the same rule keeps a missed date', async () => {
   const { jobs, queue, seen, note } = begin();
   await queue.add('a', { ...replace, cron: '* * * * *' });
@@ -128,7 +161,7 @@ test('[JOB-29] a discard or replacement during a run ends the old rule', async (
   for (const [steps, expected] of [
     ['discard', ['a at 60']],
     ['discard add', ['a at 60', 'b at 600']],
-    ['replace', ['a at 60', 'a at 61', 'b at 600']],
+    ['replace', ['a at 60', 'b at 600']],
   ] as const) {
     const { jobs, queue, seen, note } = begin();
     const [opened, open] = gate();

@@ -26,11 +26,44 @@ test('[JOB-12] each process repeats one lost job at a time, of all its queues', 
   const fresh = rig.add();
   assert.deepEqual([rig.claim(2), rig.claim(2, { queue: 'r' })], [[fresh], []]);
   assert.deepEqual(rig.claim(3), [ids[1]]);
-  rig.woken.length = 0;
+  assert.equal(rig.sync(2, { queue: 'r' }).nextInMs, 1_000, 'it must ask again');
   rig.sync(2, {}, { ended: [[id, token, 'done']], wants: [] });
-  assert.deepEqual([rig.woken, rig.claim(2, { queue: 'r' })], [[2], [ids[2]]]);
+  rig.date += 30_000;
+  assert.deepEqual(rig.claim(2, { queue: 'r' }), [ids[2]]);
   lose(rig, 3);
   assert.deepEqual([rig.queue.dead, rig.queue.succeeded], [1, 1]);
+});
+
+test('[JOB-12] nodes begin repeats one after another, and let a lost voter restart', () => {
+  const rig = new Rig();
+  const ids = Array.from({ length: 5 }, () => rig.add());
+  rig.claim(1);
+  lose(rig, 1);
+  const [[id, token] = assert.fail()] = rig.sync(2).runs;
+  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 1_000 });
+  const client = { worker: { label: 'client', node: '', since: 9 } };
+  assert.equal(rig.sync(9, {}, client).runs[0]?.[0], ids[1]);
+  rig.sync(2, {}, { ended: [[id, token, 'done']], wants: [] });
+  assert.deepEqual(rig.claim(3), [ids[2]]);
+  rig.date += 20_000;
+  rig.sweep({ missing: ['n3'], needed: ['n2', 'n4'] });
+  rig.date += 29_999;
+  assert.deepEqual(rig.claim(4), []);
+  rig.date += 1;
+  assert.deepEqual(rig.claim(4), [ids[3]]);
+});
+
+test('[JOB-12] the lost run of a schedule goes before the lost jobs of a queue', () => {
+  const rig = new Rig();
+  const videos = { queue: 'videos' };
+  const video = rig.add('1', 'videos');
+  const [[run] = assert.fail()] = rig.tick(1).runs;
+  rig.claim(1, videos);
+  rig.claim(2, { policy: { ...POLICY, rule: RULE } });
+  lose(rig, 1);
+  assert.deepEqual(rig.sync(2, videos), { runs: [], nextInMs: 1_000 });
+  const [[id, token] = assert.fail()] = rig.sync(2).runs;
+  assert.deepEqual([id, rig.claim(2, videos, [[id, token, 'done']])], [run, [video]]);
 });
 
 test('[JOB-13] one lost voter withholds neither its job, nor its queue or schedule', () => {

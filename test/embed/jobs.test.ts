@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
 import { compare, connect, FileLogStore, Holdfast, MemoryLogStore, op } from '../../src/index.ts';
 import type { HoldfastNode, RegistryNodeOptions } from '../../src/index.ts';
 import { until } from '../support/until.ts';
@@ -326,4 +327,19 @@ test('[JOB-27] replacements that are not awaited keep their order', async (t) =>
     (await client.jobs.list()).map(({ data }) => data),
     [50],
   );
+});
+
+test('[JOB-34] a schema that cannot strip what is stored is reported once', async (t) => {
+  const warnings = warningsOf(t);
+  await using node = await startOne();
+  const renames = z.object({ email: z.string() }).transform(({ email }) => ({ to: email }));
+  const keeps = z.object({ email: z.string().transform((text) => text.length) });
+  for (const [name, schema] of Object.entries({ renames, keeps })) {
+    for (let i = 0; i < 2; i++)
+      await node.jobs.queue<object, object>(name, { schema }).add({ email: '' });
+  }
+  const names = warnings.flatMap(
+    (text) => /of (\w+) are stored as they were/.exec(text)?.[1] ?? [],
+  );
+  assert.deepEqual(names, ['renames']);
 });

@@ -141,7 +141,7 @@ function addSettlement(jobs: Command, action: keyof typeof HELP): void {
       'after',
       `
 Exit code: 1 if one is left, since ${reasons}.
-The others are ${done} all the same.
+The others are ${done} all the same. --all omits the next date of a job with \`cron\`.
 ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${action} --all mails`)}`,
     )
     .action(async (given: string[], { all, state }: AllFlags, command: Command) => {
@@ -151,7 +151,7 @@ ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${actio
       const settle = async ({ client, options }: ClientContext): Promise<void> => {
         // Read all ids first: a job that fails again returns at the end of the list.
         const found = all === undefined ? [] : jobsOf(client.jobs, { queue: all, state });
-        for await (const { id } of found) ids.push(id);
+        for await (const { id, rule } of found) if (rule === undefined) ids.push(id);
         const left: string[] = [];
         for (let at = 0; at < ids.length; at += BATCH) {
           const batch = ids.slice(at, at + BATCH);

@@ -44,7 +44,7 @@ export interface FailedRun<Data = unknown> extends JobRun {
 export interface KeepOptions {
   /**
    * Keeps finished jobs, with their return value if its JSON has at most 64 Ki characters. They are
-   * deleted sooner if memory is short. By default none is kept.
+   * deleted sooner if new jobs need their memory. By default none is kept.
    */
   readonly done?: Duration | undefined;
   /** Deletes dead letters after this time; never by default. */
@@ -168,8 +168,8 @@ export interface JobQueue<In = unknown, Out = In> {
   /** Returns the newest job with this key, whose data is the stored JSON value. */
   get(key: string, options?: ReadOptions): Promise<FoundJob | undefined>;
   /**
-   * Deletes the waiting job with this key, and ends its `cron`. A run that has begun goes on.
-   * Resolves to false if there was nothing to delete or end.
+   * Deletes the waiting job with this key, and ends its `cron`. A run that has begun goes on,
+   * but is not retried. Resolves to false if there was no waiting job or `cron`.
    */
   discard(key: string, options?: CallOptions): Promise<boolean>;
   /**
@@ -234,7 +234,7 @@ export interface Jobs {
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;
   /**
    * Makes a dead or waiting job due now, with all its attempts. Resolves to false if it runs, does
-   * not exist, or another job has its key.
+   * not exist, or another job has its key. The next date of a `cron` waits behind it instead.
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**

@@ -40,6 +40,10 @@ export function withOutput<T>(
 const DATE_HINT =
   '. The schema checks JSON, where a Date is a string: use z.coerce.date() or the like';
 
+const AS_GIVEN =
+  'are stored as they were given, without the defaults of their schema and with the fields that ' +
+  'it strips, since it does not accept the JSON of its output. Move its transforms to the handler';
+
 /**
  * Passes the text to store to `use`. Each run applies the schema to that text, and must get what
  * the schema returns now. The output itself may not do, since a transform would be applied twice.
@@ -49,12 +53,14 @@ export function withStoredText(
   schema: DataSchema,
   value: unknown,
   use: (text: string) => unknown,
+  warn: (text: string) => void,
 ): unknown {
   const given = textOf(queue, value, schema !== undefined);
   if (schema === undefined) return use(withinLimit(queue, given));
   return withOutput(queue, schema, given, (output) => {
     const wanted = quietText(output);
     const choose = ([text, ...others]: readonly (string | undefined)[]): unknown => {
+      if (text === undefined && wanted !== given) warn(`the jobs of ${queue} ${AS_GIVEN}`);
       if (text === undefined || text === given) return use(withinLimit(queue, given));
       return validate(schema, text, (again) => {
         const isSame = again.issues === undefined && quietText(again.value) === wanted;

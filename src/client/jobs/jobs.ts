@@ -39,6 +39,7 @@ export class ClientJobs implements Jobs {
   /** Whether the nodes' disks go away with their processes. */
   isEphemeral = false;
   readonly #host: JobsHost;
+  readonly #warned = new Set<string>();
   #hasCheckedStore = false;
 
   constructor(host: JobsHost) {
@@ -77,7 +78,13 @@ export class ClientJobs implements Jobs {
       return traceAdd(event, () => {
         const command = addCommand(name, { ...job, traceparent: event.traceparent });
         this.#checkStore(name);
-        return withStoredText(name, schema, data, (text) => use({ ...command, data: text }));
+        return withStoredText(
+          name,
+          schema,
+          data,
+          (text) => use({ ...command, data: text }),
+          this.#warnOnce,
+        );
       }) as Promise<T>;
     };
     return {
@@ -202,6 +209,11 @@ export class ClientJobs implements Jobs {
       (error: unknown) => explainLevel(this.#host, type, error),
     );
   }
+
+  readonly #warnOnce = (text: string): void => {
+    if (!this.#warned.has(text)) this.#host.environment.warn?.(text);
+    this.#warned.add(text);
+  };
 
   /** Warns once if no disk keeps the jobs. */
   #checkStore(queue: string): void {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { JOB_LIMITS, LAST_DATE, type SessionId } from '../../../src/registry/index.ts';
 import { text, times, txn } from '../commands.ts';
-import { add, added, begin, claim, end, lose, POLICY, request } from '../job-commands.ts';
+import { add, added, begin, claim, end, listed, lose, POLICY, request } from '../job-commands.ts';
 import { scheduled, sweep, sync, want } from '../job-commands.ts';
 import { PLENTY, type Recorder, type Scenario } from '../recorder.ts';
 
@@ -37,6 +37,29 @@ function withheld(log: Recorder, more: object, prepare: (session: SessionId) => 
   log.checkpoint();
 }
 
+/** Repeats on nodes begin one after another, and that of a schedule goes first. */
+function trials(log: Recorder): void {
+  const [a, b] = begin(log);
+  const c = log.session();
+  const schedule = scheduled({}, { queue: 's', count: 1 });
+  const plain = { policy: POLICY };
+  log.each([add(), add(), add()]);
+  claim(log, a, schedule);
+  log.send(request({ type: 'runNow', queue: 's' }));
+  for (const session of [a, b]) for (const more of [schedule, plain]) claim(log, session, more);
+  lose(log, a);
+  log.time += POLICY.lostDelayMs;
+  claim(log, b, plain);
+  end(log, b, claim(log, b, schedule), 'done');
+  claim(log, b, plain);
+  log.time += 1;
+  log.send(sweep([`n${b}`], [`n${c}`]));
+  for (const afterMs of [0, 29_999, 1]) {
+    log.time += afterMs;
+    claim(log, c);
+  }
+}
+
 function replacements(log: Recorder): void {
   const [a, b] = begin(log);
   log.each([keyed({ delayMs: 9 }), keyed({ at: 1, traceparent: 't' }), keyed({ replace: false })]);
@@ -69,6 +92,10 @@ function repetitions(log: Recorder): void {
     log.send(keyed({ rule: RULE }));
     end(log, a, claim(log, a), outcome);
   }
+  const [letter] = listed(log).filter(({ state }) => state === 'dead');
+  log.send(request({ type: 'retry', id: letter!.id }));
+  log.checkpoint();
+  end(log, a, claim(log, a), 'done');
   for (const change of [keyed({ rule: { ...RULE, cron: '@daily' } }), discard()]) {
     nextDate(log, a);
     const claims = claim(log, a);
@@ -152,6 +179,7 @@ export const JOB_HANDLES: readonly Scenario[] = Object.entries({
     withheld(log, scheduled({}, { count: 1 }), (session) => nextDate(log, session, scheduled())),
   'a withheld repeating job': (log: Recorder) =>
     withheld(log, {}, (session) => (log.send(keyed({ rule: RULE })), nextDate(log, session))),
+  'trials of lost jobs': trials,
   'replaced jobs': replacements,
   'repeating jobs': repetitions,
   'kept jobs': retention,
