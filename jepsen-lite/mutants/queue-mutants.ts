@@ -97,7 +97,7 @@ const bugs: readonly Mutant[] = [
     id: 'job-neighbours',
     breaks: 'a process runs several jobs at once that have lost a process',
     file: 'src/jobs/turns.js',
-    text: 'isOwn && isRepeating(queues)',
+    text: 'isOwn && !mayRepeat(queues, name)',
     replacement: 'false',
   },
   {

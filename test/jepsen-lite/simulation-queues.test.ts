@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { queuesChecker } from '../../jepsen-lite/checkers/queues/checker.ts';
-import { PROGRESS_MS, type Begun, type Served } from '../../jepsen-lite/checkers/queues/records.ts';
+import { NODE_PROGRESS_MS } from '../../jepsen-lite/checkers/queues/records.ts';
+import type { Begun, Served } from '../../jepsen-lite/checkers/queues/records.ts';
 import { JOB_SITUATIONS } from '../../jepsen-lite/checkers/queues/situations.ts';
 import { NS_PER_MS } from '../../jepsen-lite/checkers/queues/view.ts';
 import type { Verdict } from '../../jepsen-lite/checkers/verdict.ts';
@@ -55,7 +56,7 @@ test('[JEPSEN-480] it checks progress while one of three voters stays away', asy
     }));
     return queuesChecker.check(shifted.slice(0, history.indexOf(served) + 1));
   };
-  const leftMs = PROGRESS_MS - ((repeat.value as Begun).date - from);
+  const leftMs = NODE_PROGRESS_MS - ((repeat.value as Begun).date - from);
   assert.equal(stalled(leftMs - 1_000).type, 'ok');
   const verdict = stalled(leftMs + 1_000);
   assert.match(

@@ -2,7 +2,7 @@
 import type { Operation } from '../../history/operation.ts';
 import { first, msText } from '../callers/rules.ts';
 import type { Rule } from '../rules.ts';
-import { PROGRESS_MS, type Declaration, type Served } from './records.ts';
+import { NODE_PROGRESS_MS, PROGRESS_MS, type Declaration, type Served } from './records.ts';
 import { NS_PER_MS, type Era, type JobsView, type Run } from './view.ts';
 
 type Span = readonly [fromNs: number, toNs: number];
@@ -54,10 +54,12 @@ function longWait(view: JobsView, era: Era, served: Operation, declare: Operatio
   const { program, from, away } = served.value as Served;
   const [queue, declared] = [declare.key!, declare.value as Declaration];
   if (declared.program !== program) return undefined;
+  const kind = era.named('start').find(({ value }) => value === program)?.output;
+  const boundMs = kind === 'client' ? PROGRESS_MS : NODE_PROGRESS_MS;
   const free = freeSpans(era, queue, declared, [view.nsOf(from), served.call]);
   return first(waitsOf(era, queue, declared, view), ([what, fromNs, toNs]) => {
     const waitedNs = Math.max(...free.map(([a, b]) => Math.min(b, toNs) - Math.max(a, fromNs)));
-    if (waitedNs <= PROGRESS_MS * NS_PER_MS) return undefined;
+    if (waitedNs <= boundMs * NS_PER_MS) return undefined;
     const cluster = away.length === 0 ? 'the cluster' : `the majority without ${away.join(', ')}`;
     const fact = `${what} of ${queue} waited for ${msText(waitedNs)}`;
     const message = `no progress: ${fact}, while ${cluster} served and ${program} was free`;

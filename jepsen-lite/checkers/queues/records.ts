@@ -61,6 +61,8 @@ export interface Declaration extends HandlerOptions {
 
 /** While a majority serves and a worker is free, no job waits longer than this. */
 export const PROGRESS_MS = 10_000;
+/** The same for a worker on a node, which begins no repeat for 30 s after another was lost. */
+export const NODE_PROGRESS_MS = 40_000;
 
 /** The options of all queues and schedules. */
 export const POLICY = {

@@ -1,6 +1,7 @@
 /** Fixed scenarios of the workload `jobs`, for what random programs reach too seldom. */
 import type { ProgramKind } from '../../checkers/callers/records.ts';
-import { POLICY, PROGRESS_MS, type Served } from '../../checkers/queues/records.ts';
+import { NODE_PROGRESS_MS, POLICY, PROGRESS_MS } from '../../checkers/queues/records.ts';
+import type { Served } from '../../checkers/queues/records.ts';
 import { OWN_TTL_MS } from '../holds/programs.ts';
 import { pick } from '../random-choice.ts';
 import { add, addAny, addLingering, discard, get } from './job-calls.ts';
@@ -108,7 +109,7 @@ export async function loseVoter(service: Service, context: Context): Promise<num
     victim.begun.every(({ id }) => heir.begun.some((run) => run.id === id)) &&
     heir.begun.some(({ queue, due }) => queue === BEATS.name && due > served.from) &&
     heir.going.size === 0;
-  await until(context, hasGoneOn, STEP_MS);
+  await until(context, hasGoneOn, NODE_PROGRESS_MS + 1_000);
   if (isReady) context.note('served', { value: served });
   await stop(heir);
   await until(context, () => away.map((node) => programs.restart(node)).every(Boolean));
