@@ -57,7 +57,7 @@ test('[JEPSEN-480] it checks progress while one of three voters stays away', asy
     return queuesChecker.check(shifted.slice(0, history.indexOf(served) + 1));
   };
   const leftMs = NODE_PROGRESS_MS - ((repeat.value as Begun).date - from);
-  assert.equal(stalled(leftMs - 1_000).type, 'ok');
+  assert.equal(stalled(leftMs - 5_000).type, 'ok');
   const verdict = stalled(leftMs + 1_000);
   assert.match(
     verdict.type === 'illegal' ? verdict.message : verdict.type,

@@ -64,8 +64,8 @@ export const keysAreUnique: Rule<JobsView> = ({ eras }) =>
         const isBetween = add.call > one.add.return! && add.return! < (look?.call ?? 0);
         return isBetween && !replace && key === one.key && add.key === one.add.key;
       });
-      // The key of a discarded rule is free, although its last run goes on.
-      if (twin === undefined || (one.rule && isDiscardedBefore(twin))) return undefined;
+      // A discarded key is free, although its last run goes on.
+      if (twin === undefined || isDiscardedBefore(twin)) return undefined;
       const message = `${addText(twin)} got the key ${one.key} of the unfinished ${addText(one)}`;
       return { message, operations: [one.add, twin.add, look!] };
     });

@@ -21,10 +21,10 @@ function replacementsOf({ key, add }: Add, adds: readonly Add[]): Add[] {
   });
 }
 
-/** The discards of a job's key that may have taken effect. */
+/** The discards of a job's key. Even one that returns false cancels the retries of a run. */
 function discardsOf({ key, add }: Add, era: Era): Operation[] {
-  return era.named('discard').filter(({ key: queue, value, type, output }) => {
-    return queue === add.key && value === key && (type === 'info' || output === true);
+  return era.named('discard').filter(({ key: queue, value, type }) => {
+    return queue === add.key && value === key && type !== 'fail';
   });
 }
 
