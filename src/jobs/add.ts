@@ -3,8 +3,9 @@ import { JOB_LIMITS, LAST_DATE } from '../registry/index.ts';
 import { fields, optionalText, queueName, repeatRuleOf, text, whole } from './input.ts';
 import type { Fields } from './input.ts';
 import { Queues } from './queues.ts';
+import { hasRule, renewRun } from './repeats.ts';
 import { queueFull, makeRoom } from './retention.ts';
-import { idOf, Lane, withKey, type Job } from './state.ts';
+import { idOf, KEYED, Lane, withKey } from './state.ts';
 
 export function add(queues: Queues, command: Fields): { id: string; added: boolean } {
   const queue = queueName(command['queue']);
@@ -17,41 +18,25 @@ export function add(queues: Queues, command: Fields): { id: string; added: boole
   // A date that has passed means now, so that it does not overtake the jobs that wait.
   const at = whole(command['at'] ?? 0, 'date', 0, LAST_DATE);
   const rule = isKeyed && command['rule'] ? repeatRuleOf(fields(command['rule'])) : undefined;
-  const job = {
-    queue,
-    number: 0,
-    due: Math.max(at, queues.date + delayMs),
-    key,
-    traceparent,
-    rule,
-  };
-  let lane: Lane | undefined = rule && Lane.unplanned;
-  const holder = withKey(queues.state, 'keys', job);
-  if (holder !== undefined) {
-    const blocked = withKey(queues.state, 'blockedKeys', job);
-    const rival = holder.isDiscarded ? blocked : holder;
-    const replaces = isKeyed && command['replace'] === true;
-    if (rival !== undefined && !replaces) return { id: idOf(blocked ?? rival), added: false };
-    if (blocked !== undefined) queues.remove(blocked);
-    if (holder.lane === Lane.running) {
-      if (holder.rule) queues.change(holder, { rule: undefined });
-      lane = Lane.blocked;
-    } else {
-      queues.remove(holder);
-      // A program that declares its rules at each start must not skip a date that is due.
-      if (job.due === queues.date && hasRule(holder, rule)) {
-        job.due = holder.due;
-        if (holder.lane !== Lane.unplanned) lane = undefined;
-      }
-    }
-  }
+  const due = Math.max(at, queues.date + delayMs);
+  const job = { queue, number: 0, due, key, traceparent, rule };
+  const [ruled, blocked, holder] = KEYED.map((index) => withKey(queues.state, index, job));
+  const rival = ruled ?? blocked ?? (holder?.isDiscarded ? undefined : holder);
+  if (rival && !(isKeyed && command['replace'] === true)) return { id: idOf(rival), added: false };
+  // A new rule leaves the run of an earlier date alone. Programs may declare theirs at each start.
+  const stays = holder?.lane === Lane.running || (rule && ruled);
+  for (const old of [blocked, ruled, stays ? undefined : holder]) if (old) queues.remove(old);
   const bytes = Queues.bytesOf(data, job);
   if (!makeRoom(queues, queue, bytes)) throw queueFull(queues, queue, bytes);
   queues.open(queue);
   job.number = queues.nextNumber();
-  return { id: idOf(queues.insert(job, data, lane)), added: true };
-}
-
-function hasRule({ rule }: Job, other: Job['rule']): boolean {
-  return rule !== undefined && rule.cron === other?.cron && rule.timeZone === other.timeZone;
+  if (rule === undefined) queues.insert(job, data, holder && stays ? Lane.blocked : undefined);
+  else {
+    // The same rule keeps a date that has passed.
+    const isKept = ruled && hasRule(ruled, rule) && ruled.due <= due && due === queues.date;
+    const { lane, due: from } = isKept ? ruled : { lane: Lane.unplanned, due };
+    queues.insert({ ...job, due: from, isSuspect: ruled?.isSuspect }, data, lane);
+    renewRun(queues, job);
+  }
+  return { id: idOf(job), added: true };
 }

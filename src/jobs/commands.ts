@@ -4,7 +4,7 @@ import { add } from './add.ts';
 import { oneOf, queueName, text, type Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
-import { declarers, jobsIn, Lane, withKey, type Job } from './state.ts';
+import { declarers, jobsIn, KEYED, Lane, withKey, type Job } from './state.ts';
 import { clearSuspicion } from './suspicion.ts';
 import { sync } from './sync.ts';
 import { sweep } from './workers.ts';
@@ -37,13 +37,8 @@ function idleJob(queues: Queues, id: string): Job | undefined {
 
 function retry(queues: Queues, job: Job | undefined): boolean {
   if (job === undefined || job.lane === Lane.done) return false;
-  const holder = withKey(queues.state, 'keys', job) ?? job;
-  if (holder.number !== job.number) {
-    if (holder.rule === undefined || holder.attempt > 0) return false;
-    // The next date of a rule always has the key. It waits behind the retry, and is planned again.
-    const after = holder.lane === Lane.unplanned ? holder.due : holder.due - 1;
-    queues.change(holder, { lane: Lane.blocked, at: after, due: after });
-  }
+  if (job.rule !== undefined) return (queues.move(job, Lane.planned, queues.date), true);
+  if ((withKey(queues.state, 'keys', job) ?? job).number !== job.number) return false;
   // An operator who asks for a run takes the risk that it ends a process.
   clearSuspicion(queues, job.queue);
   const past = { detail: undefined, failingSince: undefined, isSuspect: undefined };
@@ -67,18 +62,16 @@ function discard(queues: Queues, id: string): boolean {
   return true;
 }
 
-/** Discards the waiting jobs with a key. A running one goes on, but is not repeated. */
+/** Discards the rule and the waiting jobs of a key. A running one goes on, but is not retried. */
 function discardKeyed(queues: Queues, queue: string, key: string): boolean {
   queues.authorize('write', queue);
-  const blocked = withKey(queues.state, 'blockedKeys', { queue, key });
-  if (blocked !== undefined) queues.remove(blocked);
-  const holder = withKey(queues.state, 'keys', { queue, key });
-  if (holder === undefined) return false;
-  const isRunning = holder.lane === Lane.running;
-  if (isRunning) queues.change(holder, { rule: undefined, isDiscarded: true });
-  else queues.remove(holder);
+  const found = KEYED.flatMap((index) => withKey(queues.state, index, { queue, key }) ?? []);
+  for (const job of found) {
+    if (job.lane === Lane.running) queues.change(job, { isDiscarded: true });
+    else queues.remove(job);
+  }
   queues.closeIfUnused(queue);
-  return !isRunning || blocked !== undefined || holder.rule !== undefined;
+  return found.some(({ lane }) => lane !== Lane.running);
 }
 
 function runNow(queues: Queues, name: string): { id: string; added: boolean } | null {

@@ -1,7 +1,8 @@
 /** What becomes of a job when a run of it ends. */
 import type { Queues } from './queues.ts';
-import { dropDeadLetter, makeRoom, trimDone } from './retention.ts';
-import { firstIn, idOf, isSuspect, Lane, withKey, type Job } from './state.ts';
+import { renewRun } from './repeats.ts';
+import { makeRoom, trimDone } from './retention.ts';
+import { firstIn, isSuspect, Lane, withKey, type Job } from './state.ts';
 import { clearSuspicion } from './suspicion.ts';
 
 /** The most dead letters that a schedule keeps. They have no data, and it may fail for ever. */
@@ -15,10 +16,10 @@ export function succeed(queues: Queues, job: Job, result: string | undefined): v
   const queue = queues.edit(job.queue);
   queue.succeeded += 1;
   queue.lastSuccess = date;
-  const data = job.rule && state.data.get(idOf(job));
   if (result === undefined) queues.remove(job);
   else end(queues, job, { lane: Lane.done, token: 0, error: undefined, detail: result });
-  if (data !== undefined) repeat(queues, job, data, undefined);
+  const rule = withKey(state, 'ruleKeys', job);
+  if (rule?.isSuspect) queues.change(rule, { isSuspect: undefined });
   trimDone(queues, job.queue);
   clearSuspicion(queues, job.queue);
   const schedule = state.schedules.get(job.queue);
@@ -52,23 +53,17 @@ export function fail(queues: Queues, job: Job, failure: Failure): void {
   const isRoomy = makeRoom(queues, queue, 2 * (failure.error.length + (detail?.length ?? 0)));
   const error = isRoomy ? failure.error : failure.error.slice(0, SHORT_ERROR_CHARS);
   queues.edit(queue).failed += 1;
-  const suspected = (lost > job.lost && isSuspect({ ...job, lost })) || undefined;
-  const schedule = job.isScheduled && queues.has('isolatedRepeats') && state.schedules.get(queue);
-  if (schedule && suspected) state.schedules.set(queue, { ...schedule, isSuspect: true });
+  if (lost > job.lost && isSuspect({ ...job, lost })) suspectLaterDates(queues, job);
   if (retryAt !== undefined) {
     // A job is retried only until its replacement is due. After a loss it is repeated in any case,
     // or a job that ends its process would escape `lostRuns` with each replacement.
     const next = withKey(state, 'blockedKeys', job);
     if (next && next.due <= retryAt && lost === job.lost) return queues.remove(job);
     const failingSince = queues.has('jobRetention') ? (job.failingSince ?? date) : undefined;
-    return queues.enqueue(job, retryAt, { error, lost, failingSince });
+    queues.enqueue(job, retryAt, { error, lost, failingSince });
+    return renewRun(queues, job);
   }
-  const data = state.data.get(idOf(job))!;
   end(queues, job, { lane: Lane.dead, error, lost, detail: isRoomy ? detail : undefined });
-  if (job.rule !== undefined) {
-    if (!makeRoom(queues, queue, job.bytes)) dropDeadLetter(queues, state.jobs.get(idOf(job))!);
-    repeat(queues, job, data, suspected);
-  }
   if (queues.get(queue)!.dead <= SCHEDULE_DEAD_LETTERS) return;
   const oldest = firstIn(state, queue, Lane.dead)!;
   if (oldest.isScheduled) queues.remove(oldest);
@@ -76,12 +71,14 @@ export function fail(queues: Queues, job: Job, failure: Failure): void {
 
 function end(queues: Queues, job: Job, changes: Partial<Job>): void {
   const { date } = queues;
-  queues.change(job, { at: date, due: date, rule: undefined, isDiscarded: undefined, ...changes });
+  queues.change(job, { at: date, due: date, isDiscarded: undefined, ...changes });
 }
 
-/** Adds the job for the next date of a rule. The dates that passed during the run are skipped. */
-function repeat(queues: Queues, job: Job, data: string, suspected: true | undefined): void {
-  const { queue, key, traceparent, rule } = job;
-  const next = { queue, key, traceparent, rule, isSuspect: suspected };
-  queues.insert({ ...next, number: queues.nextNumber(), due: queues.date }, data, Lane.unplanned);
+/** All runs of a schedule, or of a key's rule, are alike. */
+function suspectLaterDates(queues: Queues, job: Job): void {
+  const { schedules } = queues.state;
+  const schedule = job.isScheduled && queues.has('isolatedRepeats') && schedules.get(job.queue);
+  if (schedule) schedules.set(job.queue, { ...schedule, isSuspect: true });
+  const rule = withKey(queues.state, 'ruleKeys', job);
+  if (rule !== undefined) queues.change(rule, { isSuspect: true });
 }

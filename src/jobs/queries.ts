@@ -3,14 +3,22 @@ import { MIB, supports } from '../base/index.ts';
 import { JOB_LIMITS, RejectedCall } from '../registry/index.ts';
 import type { QueueDetails, QueuePermission, StoredJob } from '../registry/index.ts';
 import { malformed, oneOf, queueName, text, whole, type Fields } from './input.ts';
-import { declarers, firstIn, idOf, isOverdue, Lane, STATE_OF_LANE, withKey } from './state.ts';
+import {
+  declarers,
+  firstIn,
+  idOf,
+  isOverdue,
+  KEYED,
+  Lane,
+  STATE_OF_LANE,
+  withKey,
+} from './state.ts';
 import type { Job, JobsState, Queue } from './state.ts';
 import { isQueueSuspect } from './suspicion.ts';
 import { hasWithheldJob } from './turns.ts';
 
 /** A page of jobs ends once it has this much data. */
 const PAGE_CHARS = MIB;
-const NEWEST_FIRST = ['blockedKeys', 'keys', 'endedKeys'] as const;
 
 type Position = [queue: string, lane: Lane, at: number, number: number];
 
@@ -47,7 +55,9 @@ export function query(
     }
     case 'getKeyed': {
       const name = { queue: readable(request['queue']), key: text(request['key'], 'key') };
-      const job = NEWEST_FIRST.map((index) => withKey(state, index, name)).find(Boolean);
+      const job = [...KEYED, 'endedKeys' as const]
+        .map((index) => withKey(state, index, name))
+        .find(Boolean);
       return job === undefined ? null : jobDetails(state, job);
     }
     default:
@@ -95,7 +105,7 @@ function jobDetails(state: JobsState, job: Job): StoredJob {
     id, queue, state: STATE_OF_LANE[lane], data, key, attempt, due, worker, error, cursor, rule,
     [lane === Lane.done ? 'result' : 'stack']: detail,
     isOverdue: isOverdue(job) || undefined,
-    isUnplanned: (rule && (lane === Lane.unplanned || lane === Lane.blocked)) || undefined,
+    isUnplanned: lane === Lane.unplanned || undefined,
   };
 }
 
@@ -112,7 +122,7 @@ function detailsOf(state: JobsState, name: string, queue: Queue, level: number):
   const { done = 0, overdue = 0, expired = 0 } = queue;
   const counts = { waiting, running, dead, done, overdue, expired, succeeded, failed, lastSuccess };
   const workers = declarers(state, name).map(([worker]) => worker);
-  const lanes = [Lane.lost, Lane.waiting, Lane.unplanned];
+  const lanes = [Lane.lost, Lane.waiting, Lane.unplanned, Lane.planned];
   const dates = lanes.flatMap((lane) => firstIn(state, name, lane)?.due ?? []);
   const firstDue = dates.length === 0 ? undefined : Math.min(...dates);
   const { needed, missing } = state.voters;

@@ -117,6 +117,10 @@ export class Queues {
     this.#replace(job, { ...job, ...changes });
   }
 
+  move(job: Job, lane: Lane, due: number): void {
+    this.change(job, { lane, at: due, due });
+  }
+
   /** Makes a job wait until `due`. */
   enqueue(job: Job, due: number, changes: Partial<Job> = {}): void {
     const changed = { ...job, ...changes };
@@ -175,7 +179,7 @@ export class Queues {
     // Idle workers know when the first job of each lane is due, so only a new first one wakes them.
     // The turn of a schedule's run does not follow from its lane.
     if (after === undefined || !this.state.idle.has(name)) return;
-    if (after.lane > Lane.waiting && after.lane !== Lane.unplanned) return;
+    if (after.lane > Lane.waiting && after.rule === undefined) return;
     if (job.isScheduled || firstIn(this.state, name, after.lane)?.number === number)
       this.wake(name);
   }
@@ -192,6 +196,7 @@ export class Queues {
 
   #indexOf(job: Job | undefined): KeyIndex | undefined {
     if (job === undefined) return undefined;
+    if (job.rule !== undefined) return 'ruleKeys';
     if (job.lane === Lane.blocked) return 'blockedKeys';
     if (job.lane !== Lane.dead && job.lane !== Lane.done) return 'keys';
     return this.has('jobHandles') ? 'endedKeys' : undefined;
@@ -205,8 +210,7 @@ export class Queues {
     if (from !== undefined && state[from].get(name) === id) state[from].delete(name);
     if (to !== undefined) state[to].set(name, id);
     if (to === 'keys') state.endedKeys.delete(name);
-    const isFree = from === 'keys' && to !== 'blockedKeys';
-    const next = isFree ? withKey(state, 'blockedKeys', job) : undefined;
-    if (next !== undefined) this.change(next, { lane: next.rule ? Lane.unplanned : Lane.waiting });
+    const next = from === 'keys' ? withKey(state, 'blockedKeys', job) : undefined;
+    if (next !== undefined) this.enqueue(next, next.due);
   }
 }

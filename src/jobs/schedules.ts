@@ -4,12 +4,10 @@
  */
 import { MISSED_MS, type DateRequest } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
-import { declarers, firstIn, idOf, jobsIn, Lane, type Schedule } from './state.ts';
+import { declarers, firstIn, idOf, Lane, type Schedule } from './state.ts';
 
 /** No date fires while a schedule has this many waiting runs. */
 const MAX_WAITING = 100;
-/** The most repeating jobs that one plan looks at. */
-const MAX_PLANNED = 100;
 
 /** Gives a schedule the rule of the newest worker of its queue. */
 export function reconcile(queues: Queues, name: string, isCleanStop = false): void {
@@ -44,19 +42,6 @@ export function plan(queues: Queues, name: string, serial: number, next: number)
   const schedule = queues.state.schedules.get(name);
   if (schedule?.serial !== serial || schedule.next !== undefined || next <= schedule.after) return;
   queues.state.schedules.set(name, { ...schedule, next });
-}
-
-/** Gives a date to the repeating job with this number, and to others that ask the same. */
-export function planRepeats(queues: Queues, name: string, number: number, next: number): void {
-  const asked = queues.state.jobs.get(idOf({ queue: name, number }));
-  if (asked?.lane !== Lane.unplanned) return;
-  const { cron, timeZone } = asked.rule!;
-  let left = MAX_PLANNED;
-  for (const job of jobsIn(queues.state, name, Lane.unplanned)) {
-    if (job.due >= next || left-- === 0) break;
-    const isAlike = job.rule!.cron === cron && job.rule!.timeZone === timeZone;
-    if (isAlike && job.due >= asked.due) queues.enqueue(job, next);
-  }
 }
 
 /** Adds the run of a date that is due, or skips it. */

@@ -13,14 +13,15 @@ export const Lane = {
   dead: 3,
   /** Jobs that wait for the end of the one with their key. */
   blocked: 4,
-  /** Repeating jobs whose date a worker has yet to compute: the first of their rule after `due`. */
+  /** The rules of keys: see `repeats.ts`. The date of an unplanned one is the first after `due`. */
   unplanned: 5,
-  done: 6,
+  planned: 6,
+  done: 7,
 } as const;
 export type Lane = (typeof Lane)[keyof typeof Lane];
 // oxfmt-ignore
 export const STATE_OF_LANE =
-  ['waiting', 'waiting', 'running', 'dead', 'waiting', 'waiting', 'done'] as const;
+  ['waiting', 'waiting', 'running', 'dead', 'waiting', 'waiting', 'waiting', 'done'] as const;
 
 export interface Job {
   readonly queue: string;
@@ -47,7 +48,7 @@ export interface Job {
   readonly failingSince?: number | undefined;
   /** The token of a run that has outlasted its default timeout. */
   readonly overdueToken?: number | undefined;
-  /** At its end, another job with its key and data is added for the next date of this rule. */
+  /** Set in the lanes `unplanned` and `planned`. */
   readonly rule?: RepeatRule | undefined;
   /** Its key was discarded during this run, which gets no retry. */
   readonly isDiscarded?: true | undefined;
@@ -106,10 +107,11 @@ export interface JobsState {
   readonly jobs: StateMap<string, Job>;
   /** JSON text by id. It is apart from `jobs`, whose entries are often replaced. */
   readonly data: StateMap<string, string>;
-  /** Ids by `queue:key`: of the key's holder, the job blocked behind it, and the last to end. */
+  /** Ids by `queue:key`: its holder, the job blocked behind it, the last to end, and its rule. */
   readonly keys: StateMap<string, string>;
   readonly blockedKeys: StateMap<string, string>;
   readonly endedKeys: StateMap<string, string>;
+  readonly ruleKeys: StateMap<string, string>;
   readonly index: SortedMap<[queue: string, lane: Lane, at: number, number: number], 0>;
   readonly queues: SortedMap<string, Queue>;
   readonly schedules: StateMap<string, Schedule>;
@@ -130,6 +132,7 @@ export function initialState(): JobsState {
     keys: new StateMap(),
     blockedKeys: new StateMap(),
     endedKeys: new StateMap(),
+    ruleKeys: new StateMap(),
     index: new SortedMap(),
     queues: new SortedMap(),
     schedules: new StateMap(),
@@ -143,7 +146,10 @@ export function idOf({ queue, number }: Pick<Job, 'queue' | 'number'>): string {
   return `${queue}:${number}`;
 }
 
-export type KeyIndex = 'keys' | 'blockedKeys' | 'endedKeys';
+export type KeyIndex = 'keys' | 'blockedKeys' | 'endedKeys' | 'ruleKeys';
+
+/** The indexes of unfinished jobs, from the newest. No key has both of the first two. */
+export const KEYED = ['ruleKeys', 'blockedKeys', 'keys'] as const;
 
 export function withKey(
   state: JobsState,

@@ -9,8 +9,9 @@ import { fields, list, malformed, oneOf, queueName, text, whole } from './input.
 import type { Fields } from './input.ts';
 import { fail, giveBack, succeed } from './outcomes.ts';
 import type { Queues } from './queues.ts';
+import { fireRepeats, planRepeats } from './repeats.ts';
 import { expire } from './retention.ts';
-import { dateRequest, fire, nextDate, plan, planRepeats } from './schedules.ts';
+import { dateRequest, fire, nextDate, plan } from './schedules.ts';
 import { idOf, jobsIn, Lane, type Job } from './state.ts';
 import { noteTrial } from './suspicion.ts';
 import { nextJob, noteRepeat } from './turns.ts';
@@ -108,7 +109,7 @@ function serve(queues: Queues, name: string, want: Fields, budget: Budget): JobC
   queues.markIdle(name, call.session, false);
   record(queues, name, want);
   fire(queues, name);
-  const expiresAt = expire(queues, name);
+  const upkeepAt = Math.min(expire(queues, name), fireRepeats(queues, name));
   const runs: ClaimedJob[] = [];
   let next = nextJob(queues, name, 'own');
   for (; next !== undefined && next.at <= date; next = nextJob(queues, name, 'own')) {
@@ -126,7 +127,7 @@ function serve(queues: Queues, name: string, want: Fields, budget: Budget): JobC
   queues.markIdle(name, call.session, isIdle);
   // A busy worker asks again when a run ends, and one that waits for `limit` is woken.
   const mayClaim = isIdle && next !== undefined && (next.at > date || hasSlot(queues, name));
-  const nextAt = Math.min(mayClaim ? next!.at : Infinity, nextDate(queues, name), expiresAt);
+  const nextAt = Math.min(mayClaim ? next!.at : Infinity, nextDate(queues, name), upkeepAt);
   const nextInMs = nextAt === Infinity ? null : Math.max(0, nextAt - date);
   return { runs, nextInMs, dateRequest: dateRequest(queues, name) };
 }

@@ -127,7 +127,7 @@ test('[JOB-13] a date that has lost two processes delays the next ones until a s
 function nextDate(rig: Rig, session: number) {
   const { serial, after } = rig.sync(session).dateRequest!;
   rig.sync(session, { plan: [serial, after + 60_000] });
-  rig.date = after + 60_000;
+  rig.date = Math.max(rig.date, after + 60_000);
   return rig.sync(session);
 }
 
@@ -135,10 +135,14 @@ test('[JOB-13] [JOB-29] a repeating job outlasts its lost processes, and is then
   const rig = new Rig();
   rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data: '7', rule: MINUTELY });
   nextDate(rig, 1);
-  lose(rig, 1);
-  rig.claim(2);
-  lose(rig, 2);
-  assert.deepEqual([nextDate(rig, 3), rig.queue.dead], [{ runs: [], nextInMs: 300_000 }, 1]);
+  for (const session of [1, 2]) {
+    rig.claim(session);
+    lose(rig, session);
+    // As a program that declares its rules at each start.
+    rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data: '7', rule: MINUTELY, replace: true });
+  }
+  const { runs, nextInMs } = nextDate(rig, 3);
+  assert.deepEqual([runs, nextInMs, rig.queue.dead], [[], 300_000, 1]);
   rig.date += 300_000;
   assert.equal(rig.sync(3).runs[0]?.[4], '7');
 });
@@ -232,16 +236,42 @@ test('[JOB-32] the longest time of the workers applies', () => {
   assert.deepEqual([rig.queue.dead, rig.queue.expired], [0, 1]);
 });
 
-test('[JOB-29] [JOB-32] a full queue drops the dead letter of a repeating job, not the job', () => {
+test('[JOB-29] rules that fill their queue still run, but no run exceeds the limit of all', () => {
   const rig = new Rig();
   rig.maxBytes = 200_000;
-  rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data: DATA, rule: MINUTELY });
-  for (let i = 0; i < 30; i++) {
-    const [id, token] = nextDate(rig, 1).runs[0]!;
-    rig.claim(1, {}, [[id, token, 'dead', 0, 'no']]);
-  }
-  const { waiting, dead, expired } = rig.queue;
-  assert.deepEqual([waiting, dead + expired, dead < 10], [1, 30, true]);
+  assert.throws(() => {
+    for (let i = 0; ; i++)
+      rig.apply({ type: 'addKeyed', queue: 'q', key: `${i}`, data: DATA, rule: MINUTELY });
+  }, /is full/);
+  const rules = rig.queue.waiting;
+  const { runs } = nextDate(rig, 1);
+  assert.ok(runs.length > rules / 2);
+  rig.claim(
+    1,
+    {},
+    runs.map(([id, token]) => [id, token, 'dead', 0, 'no']),
+  );
+  rig.maxBytes = rig.machine.heapBytes;
+  assert.deepEqual(nextDate(rig, 1), { runs: [], nextInMs: 5_000 });
+  rig.maxBytes = Infinity;
+  assert.equal(rig.claim(1).length, rules);
+});
+
+test('[JOB-29] a run that a deploy interrupts outlasts each declaration of its rule', () => {
+  const rig = new Rig();
+  const declare = (data: string) =>
+    rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data, rule: MINUTELY, replace: true });
+  declare('1');
+  const [[id, token, , due] = assert.fail()] = nextDate(rig, 1).runs;
+  declare('1');
+  rig.claim(1, { count: 0 }, [[id, token, 'returned']]);
+  declare('1');
+  assert.equal(rig.query({ type: 'get', id }).state, 'waiting');
+  declare('2');
+  assert.deepEqual(
+    rig.sync(2).runs.map((run) => run.slice(3, 5)),
+    [[due, '2']],
+  );
 });
 
 test('[JOB-35] the error of a full queue names the limit that binds, and a fitting remedy', () => {

@@ -121,8 +121,9 @@ export interface JobOptions {
    */
   readonly replace?: boolean | undefined;
   /**
-   * Runs it at each date of this rule, until its `key` is discarded or replaced. Dates that pass
-   * while it is unfinished are skipped. With `delay` or `at`, the rule begins then.
+   * Runs it at each date of this rule, until its `key` is discarded or replaced. A date is skipped
+   * while the last run is unfinished. With `delay` or `at`, the rule begins then. With `replace`,
+   * a run that is already due stays, and gets the new data.
    */
   readonly cron?: string | undefined;
   /** The time zone of `cron`; `UTC` by default. */
@@ -165,7 +166,7 @@ export interface JobQueue<In = unknown, Out = In> {
   add(data: In, options?: JobOptions & CallOptions): Promise<AddedJob>;
   /** Returns an operation that adds the job in a transaction of the registry. */
   op(data: In, options?: JobOptions): Promise<Operation<AddedJob>>;
-  /** Returns the newest job with this key, whose data is the stored JSON value. */
+  /** Returns the newest job with this key: with `cron`, that of the next date. */
   get(key: string, options?: ReadOptions): Promise<FoundJob | undefined>;
   /**
    * Deletes the waiting job with this key, and ends its `cron`. A run that has begun goes on,
@@ -234,7 +235,7 @@ export interface Jobs {
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;
   /**
    * Makes a dead or waiting job due now, with all its attempts. Resolves to false if it runs, does
-   * not exist, or another job has its key. The next date of a `cron` waits behind it instead.
+   * not exist, or another job has its key.
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**

@@ -191,7 +191,7 @@ export interface JobDetails<Data = unknown, State extends JobState | 'done' = Jo
   readonly stack?: string | undefined;
   /** What its handler returned, if it is done. */
   readonly result?: unknown;
-  /** The rule by which it repeats. */
+  /** Set if it stands for the next date of a `cron`. Discarding it ends that rule. */
   readonly rule?: RepeatRule | undefined;
   /** It still runs, although its default timeout has passed. */
   readonly isOverdue?: boolean | undefined;
@@ -232,7 +232,7 @@ export interface QueueDetails {
   readonly done: number;
   /** The number of runs that go on, although their default timeout has passed. */
   readonly overdue: number;
-  /** The number of dead letters that were deleted by `keep.dead`, or for lack of memory. */
+  /** The number of dead letters that `keep.dead` has deleted. */
   readonly expired: number;
   /** The number of attempts that have succeeded. */
   readonly succeeded: number;

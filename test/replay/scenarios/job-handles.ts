@@ -103,8 +103,17 @@ function repetitions(log: Recorder): void {
     end(log, a, claims, 'failed', 0);
     end(log, a, claim(log, a), 'done');
   }
+  log.send(keyed({ rule: RULE, data: '2' }));
+  log.send(request({ type: 'retry', id: listed(log).find(({ rule }) => rule)!.id }));
+  end(log, a, claim(log, a), 'failed', 1);
+  log.each([keyed({ rule: RULE, data: '3' }), discard()]);
   log.expect('txn', txn(times(101, (i) => keyed({ key: `k${i}`, rule: RULE }))));
-  nextDate(log, a);
+  for (let i = 0; i < 2; i++) {
+    const { serial, after } = claim(log, a, { count: 0 }).dateRequest!;
+    claim(log, a, { count: 0, plan: [serial, after + 1000] });
+  }
+  log.time += 1000;
+  claim(log, a);
   log.checkpoint();
 }
 
@@ -166,6 +175,9 @@ function givingWay(log: Recorder): void {
   log.limits({ maxMachineBytes: PLENTY });
   log.send(keyed({ rule: RULE }));
   nextDate(log, a);
+  log.limits({ maxMachineBytes: 1 });
+  claim(log, a);
+  log.limits({ maxMachineBytes: PLENTY });
   const claims = claim(log, a);
   assert.equal(claims.runs.length, 1);
   log.limits({ maxMachineBytes: 1 });

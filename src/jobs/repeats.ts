@@ -1,0 +1,62 @@
+/**
+ * The rules of keys, which `add` sets with `cron`. A rule is stored as the job of its next date,
+ * apart from the key's other jobs, so nothing that happens to a run can change it.
+ *
+ *     unplanned ──a worker computes its date──> planned ──the date comes──> an ordinary job
+ *         └<──────── a copy, for the date after ───────────────┘
+ */
+import type { Queues } from './queues.ts';
+import { firstIn, idOf, jobsIn, Lane, withKey, type Job } from './state.ts';
+
+/** The most rules that one command fires, or looks at for a date. */
+const BATCH = 100;
+/** A date for whose job there is no memory is tried again after this time. */
+const FULL_MS = 5_000;
+
+/** Gives a date to the rule with this number, and to others that ask the same. */
+export function planRepeats(queues: Queues, name: string, number: number, next: number): void {
+  const asked = queues.state.jobs.get(idOf({ queue: name, number }));
+  if (asked?.lane !== Lane.unplanned) return;
+  let left = BATCH;
+  for (const job of jobsIn(queues.state, name, Lane.unplanned)) {
+    if (job.due >= next || left-- === 0) break;
+    if (job.due >= asked.due && hasRule(job, asked.rule)) queues.move(job, Lane.planned, next);
+  }
+}
+
+export function hasRule({ rule }: Job, other: Job['rule']): boolean {
+  return rule?.cron === other?.cron && rule?.timeZone === other?.timeZone;
+}
+
+/**
+ * Starts the jobs whose dates have come. A date is skipped while its key has an unfinished job.
+ * @returns when to call it again
+ */
+export function fireRepeats(queues: Queues, name: string): number {
+  const { state, date, call } = queues;
+  if (state.ruleKeys.size === 0) return Infinity;
+  for (let left = BATCH; ; left--) {
+    const job = firstIn(state, name, Lane.planned);
+    if (job === undefined || job.due > date || left === 0) return job?.due ?? Infinity;
+    if (withKey(state, 'keys', job) !== undefined) {
+      queues.move(job, Lane.unplanned, date);
+      continue;
+    }
+    // The queue's own limit does not apply, since its rules alone may have reached that.
+    if (queues.heapBytes() + job.bytes > call.maxBytes || !call.fits(job.bytes))
+      return date + FULL_MS;
+    queues.enqueue(job, job.due, { rule: undefined });
+    const next = { ...job, number: queues.nextNumber(), due: date };
+    queues.insert(next, state.data.get(idOf(job))!, Lane.unplanned);
+  }
+}
+
+/** Replaces a waiting job of a key whose rule has got other data. A lost job keeps its count. */
+export function renewRun(queues: Queues, name: Pick<Job, 'queue' | 'key'>): void {
+  const { state } = queues;
+  const [rule, run] = [withKey(state, 'ruleKeys', name), withKey(state, 'keys', name)];
+  const data = rule && state.data.get(idOf(rule))!;
+  if (!rule || run?.lane !== Lane.waiting || data === state.data.get(idOf(run))) return;
+  queues.remove(run);
+  queues.insert({ ...rule, number: queues.nextNumber(), due: run.due, rule: undefined }, data!);
+}
