@@ -274,9 +274,10 @@ export class MainLoop {
   /** All calls of one iteration form one batch: one append, one read index, one message. */
   #submitCalls(now: number): void {
     const { calls, reads, applier, leaderSide, health } = this.#engine;
-    if (reads.length > 0) health.beforeReads();
     leaderSide.open();
     calls.submit(now);
+    // The renewals of sessions are among the reads by now.
+    if (reads.length > 0) health.beforeReads();
     reads.submit(now, applier.isReadable ? applier.index : undefined);
   }
 

@@ -267,6 +267,26 @@ test('[NODE-404] a node whose store was taken over serves no read, and ends', as
   assert.equal(only.fatal?.code, 'data-in-use');
 });
 
+test('[NODE-404] nor does it serve a query for the leader, such as a renewal', async () => {
+  const side = {
+    elected() {},
+    deposed() {},
+    due: () => undefined,
+    query: (one: Uint8Array) => one,
+  };
+  const cluster = new Cluster(['a'], { leaderSide: () => side });
+  const only = await cluster.startAll();
+  await cluster.write(only, 'before');
+  cluster.disk('a').taken = new HoldfastError('data-in-use', 'another process has it');
+  let result = '';
+  only.node.leaderQuery(
+    Uint8Array.of(1),
+    (one) => (result = one.type === 'ok' ? 'ok' : one.error.code),
+  );
+  await cluster.world.until('a response', () => result !== '');
+  assert.equal(result, 'stopped');
+});
+
 test('[NODE-404] an idle node ends, too, when its store was taken over', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   await cluster.startAll();
