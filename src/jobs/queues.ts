@@ -202,7 +202,7 @@ export class Queues {
     return this.has('jobHandles') ? 'endedKeys' : undefined;
   }
 
-  /** A key that becomes free passes to the job that is blocked behind it. */
+  /** A key that becomes free passes to its blocked job. Its rule skips the dates until now. */
   #moveKey(job: Job, from: KeyIndex | undefined, to: KeyIndex | undefined): void {
     if (from === to) return;
     const { state } = this;
@@ -210,7 +210,9 @@ export class Queues {
     if (from !== undefined && state[from].get(name) === id) state[from].delete(name);
     if (to !== undefined) state[to].set(name, id);
     if (to === 'keys') state.endedKeys.delete(name);
-    const next = from === 'keys' ? withKey(state, 'blockedKeys', job) : undefined;
+    if (from !== 'keys') return;
+    const [next, rule] = [withKey(state, 'blockedKeys', job), withKey(state, 'ruleKeys', job)];
     if (next !== undefined) this.enqueue(next, next.due);
+    if (rule !== undefined && rule.due < this.date) this.move(rule, Lane.unplanned, this.date);
   }
 }

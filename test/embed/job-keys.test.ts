@@ -130,6 +130,17 @@ test('[JOB-28] a discard cancels the retries of a run, and get forgets older job
   assert.equal(await queue.get('k'), undefined);
 });
 
+test('[JOB-29] the dates during a run are skipped, also if its worker is busy', async () => {
+  const { jobs, queue, seen, note } = begin();
+  const [opened, open] = gate();
+  queue.work((data) => note(data) && opened, { concurrency: 1 });
+  await queue.add('a', { key: 'k', cron: '* * * * *' });
+  await jobs.advance('210s');
+  open();
+  await jobs.advance('1m');
+  assert.deepEqual(seen, ['a at 60', 'a at 240']);
+});
+
 test('[JOB-29] the dead letter of a date can be retried, and the next date stays', async () => {
   const { jobs, queue, seen, note } = begin();
   queue.work((data) => note(data) === 1 && Promise.reject(new PermanentError('no')), quiet);

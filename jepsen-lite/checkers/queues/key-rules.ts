@@ -131,8 +131,8 @@ export const repeatsFollowRules: Rule<JobsView> = ({ eras, adds, hasTrueDates })
     return first(adds, ({ job, rule, replace, added }) => {
       const runs = rule === undefined ? [] : (firsts.get(job) ?? []);
       return first([...runs.entries()], ([i, run]) => {
-        // A replacement with the same rule keeps the date, which may be that of a retry.
-        const mayInherit = replace && i === 0 && run.id === (added?.id ?? run.id);
+        // New data go to a run that waits, as for its retry. That run gets an id of its own.
+        const mayInherit = replace && i === 0 && run.id !== added?.id;
         if (!mayInherit && !matches(rule!, run.due)) {
           return about(`${nameOf(run)} was due at ${run.due}, which is no date of its rule`, run);
         }
