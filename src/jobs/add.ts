@@ -23,8 +23,14 @@ export function add(queues: Queues, command: Fields): { id: string; added: boole
   const [ruled, blocked, holder] = KEYED.map((index) => withKey(queues.state, index, job));
   const rival = ruled ?? blocked ?? (holder?.isDiscarded ? undefined : holder);
   if (rival && !(isKeyed && command['replace'] === true)) return { id: idOf(rival), added: false };
-  // A new rule leaves the run of an earlier date alone. Programs may declare theirs at each start.
-  const stays = holder?.lane === Lane.running || (rule && ruled);
+  const isRunning = holder?.lane === Lane.running;
+  const isNow = due === queues.date;
+  // Programs may declare their rules at each start. That changes no id, and no run that is due.
+  const isSame = ruled && isNow && hasRule(ruled, rule);
+  if (isSame && queues.state.data.get(idOf(ruled)) === data)
+    return { id: idOf(ruled), added: true };
+  const stays = isRunning || (rule && ruled && isNow);
+  if (isRunning && rule && !isNow) queues.change(holder, { isDiscarded: true });
   for (const old of [blocked, ruled, stays ? undefined : holder]) if (old) queues.remove(old);
   const bytes = Queues.bytesOf(data, job);
   if (!makeRoom(queues, queue, bytes)) throw queueFull(queues, queue, bytes);
@@ -33,10 +39,10 @@ export function add(queues: Queues, command: Fields): { id: string; added: boole
   if (rule === undefined) queues.insert(job, data, holder && stays ? Lane.blocked : undefined);
   else {
     // The same rule keeps a date that has passed.
-    const isKept = ruled && hasRule(ruled, rule) && ruled.due <= due && due === queues.date;
+    const isKept = isSame && ruled.due <= due;
     const { lane, due: from } = isKept ? ruled : { lane: Lane.unplanned, due };
     queues.insert({ ...job, due: from, isSuspect: ruled?.isSuspect }, data, lane);
-    renewRun(queues, job);
+    if (holder?.lane === Lane.waiting) renewRun(queues, idOf(holder));
   }
   return { id: idOf(job), added: true };
 }

@@ -1,8 +1,8 @@
 /** What becomes of a job when a run of it ends. */
 import type { Queues } from './queues.ts';
 import { renewRun } from './repeats.ts';
-import { makeRoom, trimDone } from './retention.ts';
-import { firstIn, isSuspect, Lane, withKey, type Job } from './state.ts';
+import { dropDeadLetter, makeRoom, trimDone } from './retention.ts';
+import { firstIn, idOf, isSuspect, Lane, withKey, type Job } from './state.ts';
 import { clearSuspicion } from './suspicion.ts';
 
 /** The most dead letters that a schedule keeps. They have no data, and it may fail for ever. */
@@ -61,8 +61,10 @@ export function fail(queues: Queues, job: Job, failure: Failure): void {
     if (next && next.due <= retryAt && lost === job.lost) return queues.remove(job);
     const failingSince = queues.has('jobRetention') ? (job.failingSince ?? date) : undefined;
     queues.enqueue(job, retryAt, { error, lost, failingSince });
-    return renewRun(queues, job);
+    return lost === job.lost ? renewRun(queues, idOf(job)) : undefined;
   }
+  // A rule goes on in a full queue, so its dead letters would take the memory of all others.
+  if (!isRoomy && withKey(state, 'ruleKeys', job)) return dropDeadLetter(queues, job);
   end(queues, job, { lane: Lane.dead, error, lost, detail: isRoomy ? detail : undefined });
   if (queues.get(queue)!.dead <= SCHEDULE_DEAD_LETTERS) return;
   const oldest = firstIn(state, queue, Lane.dead)!;

@@ -7,6 +7,7 @@
  */
 import type { Queues } from './queues.ts';
 import { firstIn, idOf, jobsIn, Lane, withKey, type Job } from './state.ts';
+import { hurry } from './turns.ts';
 
 /** The most rules that one command fires, or looks at for a date. */
 const BATCH = 100;
@@ -38,7 +39,9 @@ export function fireRepeats(queues: Queues, name: string): number {
   for (let left = BATCH; ; left--) {
     const job = firstIn(state, name, Lane.planned);
     if (job === undefined || job.due > date || left === 0) return job?.due ?? Infinity;
-    if (withKey(state, 'keys', job) !== undefined) {
+    const unfinished = withKey(state, 'keys', job);
+    if (unfinished !== undefined) {
+      hurry(queues, unfinished);
       queues.move(job, Lane.unplanned, date);
       continue;
     }
@@ -51,12 +54,13 @@ export function fireRepeats(queues: Queues, name: string): number {
   }
 }
 
-/** Replaces a waiting job of a key whose rule has got other data. A lost job keeps its count. */
-export function renewRun(queues: Queues, name: Pick<Job, 'queue' | 'key'>): void {
+/** Replaces a waiting job if the rule of its key has other data. */
+export function renewRun(queues: Queues, id: string): void {
   const { state } = queues;
-  const [rule, run] = [withKey(state, 'ruleKeys', name), withKey(state, 'keys', name)];
+  const run = state.jobs.get(id);
+  const rule = run && withKey(state, 'ruleKeys', run);
   const data = rule && state.data.get(idOf(rule))!;
-  if (!rule || run?.lane !== Lane.waiting || data === state.data.get(idOf(run))) return;
+  if (!rule || data === state.data.get(id)) return;
   queues.remove(run);
   queues.insert({ ...rule, number: queues.nextNumber(), due: run.due, rule: undefined }, data!);
 }

@@ -3,7 +3,7 @@ import { limitFields, MIB } from '../base/index.ts';
 import { JOB_LIMITS, type QueueUse, type RejectedCall } from '../registry/index.ts';
 import { rejected } from './input.ts';
 import type { Queues } from './queues.ts';
-import { declarers, firstIn, jobsIn, Lane, type JobsState } from './state.ts';
+import { declarers, firstIn, jobsIn, Lane, type Job, type JobsState } from './state.ts';
 
 /** Idle workers send a command for expired jobs at most this often. */
 const EXPIRY_PAUSE_MS = 60_000;
@@ -32,10 +32,16 @@ function expireIn(queues: Queues, name: string, lane: Lane, keepMs: number): num
     const expiresAt = job.at + keepMs;
     if (expiresAt > date) return Math.max(expiresAt, date + Math.min(keepMs, EXPIRY_PAUSE_MS));
     if (left-- === 0) return date;
-    if (lane === Lane.dead) queues.edit(name).expired = (queues.get(name)!.expired ?? 0) + 1;
-    queues.remove(job);
+    if (lane === Lane.dead) dropDeadLetter(queues, job);
+    else queues.remove(job);
   }
   return Infinity;
+}
+
+export function dropDeadLetter(queues: Queues, job: Job): void {
+  const queue = queues.edit(job.queue);
+  queue.expired = (queue.expired ?? 0) + 1;
+  queues.remove(job);
 }
 
 /** Bounds the finished jobs of a queue to half of what it may take. Keys may need the rest. */

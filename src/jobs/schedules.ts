@@ -5,6 +5,7 @@
 import { MISSED_MS, type DateRequest } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
 import { declarers, firstIn, idOf, Lane, type Schedule } from './state.ts';
+import { hurry } from './turns.ts';
 
 /** No date fires while a schedule has this many waiting runs. */
 const MAX_WAITING = 100;
@@ -53,7 +54,8 @@ export function fire(queues: Queues, name: string): void {
   if (schedule.after > date) state.schedules.set(name, { ...schedule, ...unplanned(queues, date) });
   const due = nextDate(queues, name);
   if (due > date) return;
-  const { missed } = schedule.rule;
+  const { missed, overlap } = schedule.rule;
+  if (overlap !== 'allow') hurry(queues, firstIn(state, name, Lane.lost));
   const isMissed = missed === 'skip' && date - due > MISSED_MS;
   const isAdded = !isMissed && addRun(queues, name, due, due).added;
   state.schedules.set(name, {

@@ -11,6 +11,8 @@ const WITHHELD_MS = 300_000;
  * their process would otherwise end all nodes at once.
  */
 const TRIAL_MS = 30_000;
+/** The longest time for which a repeat that waits for others holds up later dates of its rule. */
+const PATIENCE_MS = 60_000;
 /** A worker asks this often for a repeat that waits for others. */
 const POLL_MS = 1_000;
 
@@ -55,6 +57,12 @@ function mayRepeat(queues: Queues, name: string): boolean {
     return !!next && next.at <= date && next.job.lane === Lane.lost;
   };
   return state.schedules.has(name) || !names.some(isWaiting);
+}
+
+/** Call it at a date that a lost job may hold up. That date would run beside a repeat, too. */
+export function hurry(queues: Queues, job: Job | undefined): void {
+  if (job?.lane !== Lane.lost || isSuspect(job) || !queues.has('isolatedRepeats')) return;
+  if (queues.date - job.at >= PATIENCE_MS) queues.move(job, Lane.waiting, job.due);
 }
 
 function repeatOf(state: JobsState, session: number): Job | undefined {

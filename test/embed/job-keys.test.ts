@@ -172,6 +172,7 @@ test('[JOB-29] a discard or replacement during a run ends the old rule', async (
   for (const [steps, expected] of [
     ['discard', ['a at 60']],
     ['discard add', ['a at 60', 'b at 600']],
+    ['replace later', ['a at 60', 'b at 600']],
     ['replace', ['a at 60', 'b at 61', 'b at 600']],
   ] as const) {
     const { jobs, queue, seen, note } = begin();
@@ -180,8 +181,13 @@ test('[JOB-29] a discard or replacement during a run ends the old rule', async (
     queue.work((data) => note(data) === 1 && fails(), quiet);
     await queue.add('a', { key: 'k', cron: '* * * * *' });
     await jobs.advance('1m');
-    if (steps !== 'replace') assert.equal(await queue.discard('k'), true);
-    const next = { key: 'k', cron: '*/10 * * * *', replace: steps === 'replace' };
+    if (steps.includes('discard')) assert.equal(await queue.discard('k'), true);
+    const next = {
+      key: 'k',
+      cron: '*/10 * * * *',
+      replace: steps.includes('replace'),
+      delay: steps.includes('later') ? 5_000 : 0,
+    };
     if (steps !== 'discard') assert.equal((await queue.add('b', next)).added, true);
     open();
     await jobs.advance('15m');

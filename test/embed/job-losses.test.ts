@@ -66,6 +66,23 @@ test('[JOB-12] the lost run of a schedule goes before the lost jobs of a queue',
   assert.deepEqual([id, rig.claim(2, videos, [[id, token, 'done']])], [run, [video]]);
 });
 
+test('[JOB-12] a long repeat holds up the dates of a schedule or key for a minute', () => {
+  for (const isKey of [false, true]) {
+    const rig = new Rig();
+    const want = isKey ? {} : { policy: { ...POLICY, rule: { ...RULE, overlap: 'skip' } } };
+    const video = rig.add('1', 'videos');
+    rig.claim(1, { queue: 'videos' });
+    if (isKey) rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data: '', rule: MINUTELY });
+    else rig.sync(1, want);
+    const [[id] = assert.fail()] = nextDate(rig, 1).runs;
+    lose(rig, 1);
+    assert.deepEqual(rig.claim(2, { queue: 'videos' }), [video]);
+    rig.sync(2, want);
+    assert.deepEqual(nextDate(rig, 2).runs, []);
+    assert.equal(nextDate(rig, 2).runs[0]?.[0], id);
+  }
+});
+
 test('[JOB-13] one lost voter withholds neither its job, nor its queue or schedule', () => {
   const rig = new Rig();
   const [[id] = assert.fail()] = rig.tick(1).runs;
@@ -251,17 +268,19 @@ test('[JOB-29] rules that fill their queue still run, but no run exceeds the lim
     {},
     runs.map(([id, token]) => [id, token, 'dead', 0, 'no']),
   );
+  assert.ok(rig.queue.expired > 0, 'dead letters must not take what is left for other queues');
   rig.maxBytes = rig.machine.heapBytes;
   assert.deepEqual(nextDate(rig, 1), { runs: [], nextInMs: 5_000 });
   rig.maxBytes = Infinity;
-  assert.equal(rig.claim(1).length, rules);
+  rig.claim(1);
+  assert.equal(rig.queue.running, rules);
 });
 
 test('[JOB-29] a run that a deploy interrupts outlasts each declaration of its rule', () => {
   const rig = new Rig();
   const declare = (data: string) =>
     rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data, rule: MINUTELY, replace: true });
-  declare('1');
+  assert.deepEqual(declare('1'), declare('1'), 'after a restore, a date must keep its id');
   const [[id, token, , due] = assert.fail()] = nextDate(rig, 1).runs;
   declare('1');
   rig.claim(1, { count: 0 }, [[id, token, 'returned']]);
@@ -272,6 +291,19 @@ test('[JOB-29] a run that a deploy interrupts outlasts each declaration of its r
     rig.sync(2).runs.map((run) => run.slice(3, 5)),
     [[due, '2']],
   );
+});
+
+test('[JOB-29] a run that has lost a process gets new data after its next failure', () => {
+  const rig = new Rig();
+  const declare = (data: string) =>
+    rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data, rule: MINUTELY, replace: true });
+  declare('1');
+  nextDate(rig, 1);
+  declare('2');
+  lose(rig, 1);
+  const [[id, token, , , data] = assert.fail()] = rig.sync(2).runs;
+  const { runs } = rig.sync(2, {}, { ended: [[id, token, 'failed', 0, 'no']] });
+  assert.deepEqual([data, runs[0]?.[4]], ['1', '2']);
 });
 
 test('[JOB-35] the error of a full queue names the limit that binds, and a fitting remedy', () => {

@@ -8,7 +8,7 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { compare, connect, FileLogStore, Holdfast, MemoryLogStore, op } from '../../src/index.ts';
-import type { HoldfastNode, RegistryNodeOptions } from '../../src/index.ts';
+import type { HoldfastNode, JobRun, RegistryNodeOptions } from '../../src/index.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
@@ -309,6 +309,33 @@ test('[JOB-25] a handler that outlives its session is done when it returns', asy
   finishes[0]!();
   await until('the success', async () => (await node.jobs.get(id))?.state === 'done');
   assert.equal(finishes.length, 1);
+});
+
+test('[JOB-25] a repeat in the same process waits for the handler that still runs', async (t) => {
+  warningsOf(t);
+  await using node = await startOne({ registry: { sessionTtl: '1s' } });
+  const finishes: (() => void)[] = [];
+  const queue = node.jobs.queue<boolean>('q');
+  const handler = async (readsSignal: boolean, run: JobRun) => {
+    if (run.attempt <= 2) await new Promise<void>((resolve) => finishes.push(resolve));
+    return readsSignal && run.signal.aborted ? 'cut short' : run.attempt;
+  };
+  queue.work(handler, { lostDelay: 3_000, retryDelay: 0, keep: { done: '1h' } });
+  for (const [readsSignal, result] of [
+    [false, 1],
+    [true, 3],
+  ] as const) {
+    const { id } = await queue.add(readsSignal);
+    await until('a run', () => finishes.length === 1);
+    const session = (await node.registry.sessions()).find(({ label }) => label === 'jobs');
+    await node.registry.closeSession(session!.id);
+    await until('the repeat', async () => (await node.jobs.get(id))?.attempt === 2);
+    await sleep(200);
+    assert.equal(finishes.length, 1);
+    finishes.pop()!();
+    await until('the success', async () => (await node.jobs.get(id))?.state === 'done');
+    assert.equal((await node.jobs.get(id))?.result, result);
+  }
 });
 
 test('[JOB-27] replacements that are not awaited keep their order', async (t) => {

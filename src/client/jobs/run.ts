@@ -43,6 +43,8 @@ export class Run {
   #controller: AbortController | undefined;
   /** What the handler got, once the schema has accepted it. */
   #given: { readonly data: unknown } | undefined;
+  /** The call of the handler, which may be that of an earlier run. */
+  #handling: { readonly result: unknown; readonly by: Run } | undefined;
   /** Called at the end of the run: they cancel its timers, and resolve `ended`. */
   readonly #atEnd: (() => void)[] = [];
 
@@ -74,7 +76,20 @@ export class Run {
     return new Promise((resolve) => this.#atEnd.push(resolve));
   }
 
-  async start(): Promise<void> {
+  /** Whether a lost session has ended the run, while its handler goes on and cannot know that. */
+  get isResumable(): boolean {
+    return this.#phase === 'abandoned' && this.owner.session.aborted && !this.#knowsSignal;
+  }
+
+  get #knowsSignal(): boolean {
+    return (this.#handling?.by ?? this).#controller !== undefined;
+  }
+
+  /**
+   * Resolves when the handler has ended.
+   * @param earlier the last run of this job in this process, whose handler this one may await
+   */
+  async start(earlier: Run | undefined): Promise<void> {
     const { name, schema, handler, timeoutMs, inContext } = this.owner.settings;
     this.#after(timeoutMs, () => this.#timeOut());
     const handle = (data: unknown): unknown => {
@@ -84,7 +99,12 @@ export class Run {
     const run = (): unknown => withOutput(name, schema, this.#claim[4], handle);
     let [result, hasThrown]: [unknown, boolean] = [undefined, false];
     try {
-      result = await inContext(() => traceRun({ queue: name, run: this.call }, run));
+      if (earlier?.isResumable) [this.#handling, this.#given] = [earlier.#handling, earlier.#given];
+      this.#handling ??= {
+        by: this,
+        result: inContext(() => traceRun({ queue: name, run: this.call }, run)),
+      };
+      result = await this.#handling.result;
     } catch (error) {
       [result, hasThrown] = [error, true];
     }
@@ -154,9 +174,12 @@ export class Run {
 
   /** @param result what the handler has returned or thrown */
   #settle(result: unknown, hasThrown: boolean): void {
-    const knowsSignal = this.#controller !== undefined;
-    const outcome = outcomeOf(this.#phase, hasThrown, knowsSignal);
-    const error = this.isOverdue && !knowsSignal ? result : (this.#reason ?? result);
+    const { by } = this.#handling ?? { by: this };
+    // The signal of an earlier run has aborted long ago.
+    const isCut = by !== this && this.#knowsSignal && !hasThrown;
+    const outcome = outcomeOf(this.#phase, hasThrown || isCut, this.#knowsSignal);
+    const cause = isCut ? by.#reason : result;
+    const error = this.isOverdue && !this.#knowsSignal ? cause : (this.#reason ?? cause);
     this.#on('settle');
     if (outcome === 'done') this.#end(this.#done(result));
     else if (outcome === 'failed') this.#end(this.#failed(error, 0));

@@ -33,6 +33,8 @@ export class JobWorker {
   readonly #host: JobsHost;
   readonly #queues = new Map<string, WorkedQueue>();
   readonly #runs = new Set<Run>();
+  /** By job, the last run whose handler has not ended. The run itself may have. */
+  readonly #handling = new Map<string, Run>();
   /** The results that the cluster has not recorded yet. */
   readonly #ended: EndedRun[] = [];
   readonly #warnedAtMs = new Map<string, number>();
@@ -267,7 +269,10 @@ export class JobWorker {
     const run = new Run(owner, claim);
     this.#runs.add(run);
     queue.runs.add(run);
-    void run.start();
+    const [id] = claim;
+    const earlier = this.#handling.get(id);
+    this.#handling.set(id, run);
+    void run.start(earlier).then(() => this.#handling.get(id) === run && this.#handling.delete(id));
   }
 
   #report(queue: WorkedQueue, run: Run, end: EndedRun | 'overdue'): void {

@@ -232,7 +232,7 @@ export interface QueueDetails {
   readonly done: number;
   /** The number of runs that go on, although their default timeout has passed. */
   readonly overdue: number;
-  /** The number of dead letters that `keep.dead` has deleted. */
+  /** The number of dead letters deleted by `keep.dead`, or of `cron` keys in a full queue. */
   readonly expired: number;
   /** The number of attempts that have succeeded. */
   readonly succeeded: number;

@@ -60,6 +60,23 @@ function trials(log: Recorder): void {
   }
 }
 
+/** A lost run that waits behind a long repeat runs at a date, once it has waited a minute. */
+function patience(log: Recorder): void {
+  const [a, b] = begin(log);
+  const other = { queue: 'other' };
+  log.each([add(other), keyed({ rule: RULE })]);
+  nextDate(log, a);
+  for (const more of [{}, other]) claim(log, a, more);
+  lose(log, a);
+  log.time += POLICY.lostDelayMs;
+  claim(log, b, other);
+  for (const afterMs of [59_999, 1]) {
+    const { serial, after } = claim(log, b).dateRequest!;
+    log.time += afterMs;
+    claim(log, b, { plan: [serial, after + 1] });
+  }
+}
+
 function replacements(log: Recorder): void {
   const [a, b] = begin(log);
   log.each([keyed({ delayMs: 9 }), keyed({ at: 1, traceparent: 't' }), keyed({ replace: false })]);
@@ -192,6 +209,7 @@ export const JOB_HANDLES: readonly Scenario[] = Object.entries({
   'a withheld repeating job': (log: Recorder) =>
     withheld(log, {}, (session) => (log.send(keyed({ rule: RULE })), nextDate(log, session))),
   'trials of lost jobs': trials,
+  'a date behind a long repeat': patience,
   'replaced jobs': replacements,
   'repeating jobs': repetitions,
   'kept jobs': retention,
