@@ -11,6 +11,9 @@ import type { SimulatedHost } from './host.ts';
 
 /** After resuming, the process has to exit within this many election timeouts. */
 const MAX_WAIT_TIMEOUTS = 3;
+/** A process whose disk has failed serves nothing, and notices the loss when it next reopens it. */
+const REOPEN_MS = 5_000;
+const HAS_FAILED = /^the disk is (full|failing)/;
 const CHECKS_PER_TIMEOUT = 20;
 
 export class FrozenOwners {
@@ -58,7 +61,8 @@ export class FrozenOwners {
     }
     this.#cluster.sometimes.met('frozenOwnerWoke');
     former.incarnation.endPause();
-    this.#cluster.world.after(MAX_WAIT_TIMEOUTS * this.#timeoutMs, () => {
+    const reopenMs = HAS_FAILED.test(former.raft.status().unhealthy ?? '') ? REOPEN_MS : 0;
+    this.#cluster.world.after(reopenMs + MAX_WAIT_TIMEOUTS * this.#timeoutMs, () => {
       if (former.incarnation.over || !this.#former.has(former)) return;
       const text = `${host.id} runs on, though another process has its store`;
       this.#cluster.violations.report('one-owner', text, [host.id]);
