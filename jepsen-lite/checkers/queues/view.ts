@@ -137,9 +137,11 @@ export function repeatsIn({ jobs }: Era): (readonly [Run, Run])[] {
 }
 
 /** Whether a `stop` may have handed the run back, so that it is no attempt. */
-export function mayBeDrained({ result, stop, isBlind, end }: Run, next: Run): boolean {
+export function mayBeDrained({ result, stop, isBlind, isCalm, end }: Run, next: Run): boolean {
   if (stop === undefined || stop.call > next.begin.call) return false;
-  return result === undefined || (isBlind === true && end!.call > stop.call);
+  // In a healed cluster nothing shortens a drain.
+  const abortNs = stop.call + (isCalm ? (POLICY.drain - 1) * NS_PER_MS : 0);
+  return result === undefined || (isBlind === true && end!.call > abortNs);
 }
 
 /** Whether its process ended while it ran, before any `stop` or `onError`. */
