@@ -104,7 +104,7 @@ const bugs: readonly Mutant[] = [
     id: 'job-late-success',
     breaks: 'a success after an abort is discarded, although the handler never read its signal',
     file: 'src/client/jobs/run-phase.js',
-    text: "(phase === 'running' || !knowsSignal)",
+    text: "(phase === 'running' || !hasNoticed)",
     replacement: "phase === 'running'",
   },
   {

@@ -122,7 +122,8 @@ function detailsOf(state: JobsState, name: string, queue: Queue, level: number):
   const { done = 0, overdue = 0, expired = 0 } = queue;
   const counts = { waiting, running, dead, done, overdue, expired, succeeded, failed, lastSuccess };
   const workers = declarers(state, name).map(([worker]) => worker);
-  const lanes = [Lane.lost, Lane.waiting, Lane.unplanned, Lane.planned];
+  // Busy workers leave the rules of keys alone until a run ends.
+  const lanes = [Lane.lost, Lane.waiting, ...(running > 0 ? [] : [Lane.unplanned, Lane.planned])];
   const dates = lanes.flatMap((lane) => firstIn(state, name, lane)?.due ?? []);
   const firstDue = dates.length === 0 ? undefined : Math.min(...dates);
   const { needed, missing } = state.voters;

@@ -13,15 +13,22 @@ import { hurry } from './turns.ts';
 const BATCH = 100;
 /** A date for whose job there is no memory is tried again after this time. */
 const FULL_MS = 5_000;
+const ASIDE_MS = 60_000;
 
-/** Gives a date to the rule with this number, and to others that ask the same. */
+/**
+ * Gives a date to the rule with this number, and to others that ask the same.
+ * @param next 0 from a worker that cannot compute it. Those rules then let the others go first.
+ */
 export function planRepeats(queues: Queues, name: string, number: number, next: number): void {
   const asked = queues.state.jobs.get(idOf({ queue: name, number }));
   if (asked?.lane !== Lane.unplanned) return;
   let left = BATCH;
   for (const job of jobsIn(queues.state, name, Lane.unplanned)) {
-    if (job.due >= next || left-- === 0) break;
-    if (job.due >= asked.due && hasRule(job, asked.rule)) queues.move(job, Lane.planned, next);
+    if (left-- === 0) break;
+    if (job.due < asked.due || !hasRule(job, asked.rule)) continue;
+    if (job.due < next) queues.move(job, Lane.planned, next);
+    else if (next === 0 && job.at <= queues.date)
+      queues.change(job, { at: queues.date + ASIDE_MS });
   }
 }
 
@@ -41,6 +48,9 @@ export function fireRepeats(queues: Queues, name: string): number {
     if (job === undefined || job.due > date || left === 0) return job?.due ?? Infinity;
     const unfinished = withKey(state, 'keys', job);
     if (unfinished !== undefined) {
+      // No backoff outlasts the rule's period.
+      if (unfinished.lane === Lane.waiting && unfinished.due > date)
+        queues.enqueue(unfinished, date);
       hurry(queues, unfinished);
       queues.move(job, Lane.unplanned, date);
       continue;

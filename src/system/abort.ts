@@ -64,11 +64,16 @@ function forget(signal: Abortable, ring: Listening): void {
 /**
  * Makes the signal call `check` whenever `aborted`, `reason` or `throwIfAborted` is used, so that
  * `check` can abort it first. After the event loop was blocked, a deadline may have passed while
- * the timer that aborts the signal has not fired yet.
+ * the timer that aborts the signal has not fired yet. `onRead` follows, also after the abort.
  */
-export function checkOnRead(signal: AbortSignal, check: () => void): AbortSignal {
+export function checkOnRead(
+  signal: AbortSignal,
+  check: () => void,
+  onRead?: () => void,
+): AbortSignal {
   const read = (name: 'aborted' | 'reason'): unknown => {
     if (!Reflect.get(AbortSignal.prototype, 'aborted', signal)) check();
+    onRead?.();
     return Reflect.get(AbortSignal.prototype, name, signal);
   };
   const throwIfAborted = (): void => {

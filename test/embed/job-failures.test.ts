@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { PermanentError, testJobs, type FailedRun, type JobRun } from '../../src/index.ts';
 
@@ -49,7 +50,7 @@ test('[JOB-26] a handler that hangs is repeated after a day', async () => {
   assert.deepEqual(starts, [0, 24 * HOUR + 3_000]);
 });
 
-test('[JOB-6] [JOB-26] a handler that has read its signal is unfinished when it ends', async () => {
+test('[JOB-6] [JOB-26] a handler that reads its aborted signal is unfinished', async () => {
   const signals: AbortSignal[] = [];
   const { jobs, starts, finish } = await slowJob({}, ({ signal }) => signals.push(signal));
   await jobs.advance('1h');
@@ -57,6 +58,28 @@ test('[JOB-6] [JOB-26] a handler that has read its signal is unfinished when it 
   finish();
   await jobs.advance('1h');
   assert.deepEqual(starts, [0, HOUR + 1_000]);
+});
+
+test('[JOB-25] only a handler that the abort may have reached is unfinished', async () => {
+  const listener = () => undefined;
+  const uses: Record<string, (run: JobRun) => unknown> = {
+    'done: logs the run': (run) => JSON.stringify(run),
+    'done: checks it at first': ({ signal }) => signal.throwIfAborted(),
+    'done: has listened': ({ signal }) => {
+      signal.addEventListener('abort', listener);
+      signal.removeEventListener('abort', listener);
+    },
+    'unfinished: listens': ({ signal }) => signal.addEventListener('abort', listener),
+    'unfinished: combines it': ({ signal }) => AbortSignal.any([signal]),
+    'unfinished: gives it to a timer': ({ signal }) => sleep(1e6, 0, { signal }).catch(listener),
+  };
+  for (const [name, use] of Object.entries(uses)) {
+    const { jobs, starts, finish } = await slowJob({}, (run) => run.attempt === 1 && use(run));
+    await jobs.advance('1h');
+    finish();
+    await jobs.advance('1h');
+    assert.equal(starts.length, name.startsWith('done') ? 1 : 2, name);
+  }
 });
 
 test('[JOB-10] a stop ends an overdue run, which loses no attempt', async () => {

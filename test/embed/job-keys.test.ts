@@ -136,9 +136,21 @@ test('[JOB-29] the dates during a run are skipped, also if its worker is busy', 
   queue.work((data) => note(data) && opened, { concurrency: 1 });
   await queue.add('a', { key: 'k', cron: '* * * * *' });
   await jobs.advance('210s');
+  assert.equal((await jobs.queues())[0]?.firstDue, undefined, 'that is no backlog');
   open();
   await jobs.advance('1m');
   assert.deepEqual(seen, ['a at 60', 'a at 240']);
+});
+
+test('[JOB-29] no backoff outlasts the period of a rule', async () => {
+  const { jobs, queue, seen, note } = begin();
+  queue.work((data) => note(data) === 1 && Promise.reject(new Error('no')), {
+    ...quiet,
+    retryDelay: '1h',
+  });
+  await queue.add('a', { key: 'k', cron: '* * * * *' });
+  await jobs.advance('3m');
+  assert.deepEqual(seen, ['a at 60', 'a at 120', 'a at 180']);
 });
 
 test('[JOB-29] the dead letter of a date can be retried, and the next date stays', async () => {

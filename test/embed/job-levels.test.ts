@@ -1,4 +1,4 @@
-/** Jobs of a client in a cluster that is still at level 5. */
+/** Jobs of a client that knows more than its cluster, or less than its producers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError, levelFor } from '../../src/base/index.ts';
@@ -81,4 +81,17 @@ test('[JOB-23] a worker with `keep` runs at level 5, and keeps jobs from level 6
     kept.map(({ id, result }) => [id, result]),
     [[ids[2], 3]],
   );
+});
+
+test('[JOB-29] a rule whose time zone the worker does not know holds up no other', async () => {
+  const rig = new Rig();
+  for (const [key, timeZone] of Object.entries({ a: 'Mars/Olympus', b: 'UTC' }))
+    rig.apply({ type: 'addKeyed', queue: 'q', key, data: '', rule: { cron: '@daily', timeZone } });
+  rig.add();
+  clientOf(rig)
+    .queue('q')
+    .work(() => undefined);
+  const isPlanned = (key: string) => !rig.query({ type: 'getKeyed', queue: 'q', key }).isUnplanned;
+  await until('the date of the other rule', () => isPlanned('b'));
+  assert.equal(isPlanned('a'), false);
 });

@@ -139,7 +139,7 @@ export const attemptsAreCounted: Rule<JobsView> = ({ eras, runs }) => {
 };
 
 /** A job is repeated after `retryDelay` if it failed, and otherwise only after a loss. */
-export const repeatsHaveReasons: Rule<JobsView> = ({ eras, hasTrueDates }) =>
+export const repeatsHaveReasons: Rule<JobsView> = ({ eras, adds, hasTrueDates }) =>
   first(eras.flatMap(repeatsIn), ([run, next]) => {
     const { result, isCalm, looks, lost } = run;
     if (isCalm && (result === 'returned' || result === 'permanent')) {
@@ -150,7 +150,8 @@ export const repeatsHaveReasons: Rule<JobsView> = ({ eras, hasTrueDates }) =>
     // A process that outlives its session may report the aborted run as a failure.
     const option = result === 'threw' || lost !== undefined ? 'retryDelay' : 'lostDelay';
     // A skipped date brings the retry of the earlier one forward.
-    if (run.declared.overlap === 'skip' && option === 'retryDelay') return undefined;
+    const hasRule = adds.some(({ key, rule }) => rule !== undefined && key === run.key);
+    if ((run.declared.overlap === 'skip' || hasRule) && option === 'retryDelay') return undefined;
     const waitedNs = next.begin.call - look.call;
     if (waitedNs >= (POLICY[option] - 2 * DATE_ERROR_MS) * NS_PER_MS) return undefined;
     const message = `${nameOf(next)} began ${msText(waitedNs)} after ${nameOf(run)}`;

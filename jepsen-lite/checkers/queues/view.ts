@@ -12,6 +12,7 @@ import type {
   Restored,
   RunResult,
 } from './records.ts';
+import { POLICY } from './records.ts';
 
 export interface Run extends Begun, Seen {
   readonly begin: Operation;

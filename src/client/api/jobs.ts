@@ -23,7 +23,7 @@ export interface JobRun {
   readonly due: Date;
   /**
    * Aborts at `timeout`, at the end of `drain`, and when the process may have lost its session. If
-   * the handler has read this property, the run is then unfinished, even if the handler returns.
+   * the handler listens to it then, or looks at it later, the run is unfinished even if it returns.
    */
   readonly signal: AbortSignal;
   /** The W3C trace context with which the job was added. */

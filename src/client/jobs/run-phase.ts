@@ -23,14 +23,14 @@ export function nextRunPhase(phase: RunPhase, event: RunEvent): RunPhase {
 
 /**
  * Returns what to report when the handler settles in a phase.
- * @param knowsSignal whether the handler has read its signal, and so may have returned early
+ * @param hasNoticed whether the abort has reached the handler, which may have returned early
  */
 export function outcomeOf(
   phase: RunPhase,
   hasThrown: boolean,
-  knowsSignal: boolean,
+  hasNoticed: boolean,
 ): 'done' | 'failed' | 'returned' | undefined {
-  if (!hasThrown && (phase === 'running' || !knowsSignal)) return 'done';
+  if (!hasThrown && (phase === 'running' || !hasNoticed)) return 'done';
   if (phase === 'abandoned') return undefined;
   return phase === 'stopping' ? 'returned' : 'failed';
 }

@@ -2,13 +2,13 @@
 import { inspect } from 'node:util';
 import { HoldfastError, messageOf, oneLine, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
-import { callGuarded, checkOnRead } from '../../system/index.ts';
+import { callGuarded } from '../../system/index.ts';
 import type { FailedRun, JobRun } from '../api/jobs.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { sharedController } from '../time/waiting.ts';
 import { quietText, shownData, withOutput } from './data.ts';
 import type { WorkSettings } from './options.ts';
 import { nextRunPhase, outcomeOf, type RunEvent, type RunPhase } from './run-phase.ts';
+import { RunSignal } from './run-signal.ts';
 import { traceRun } from './tracing.ts';
 
 /** How long a run lasts at most if the user has set no timeout. */
@@ -40,7 +40,7 @@ export class Run {
   /** Why the signal has aborted. */
   #reason: unknown;
   /** Created when the handler first reads `signal`, which many never do. */
-  #controller: AbortController | undefined;
+  #controller: RunSignal | undefined;
   /** What the handler got, once the schema has accepted it. */
   #given: { readonly data: unknown } | undefined;
   /** The call of the handler, which may be that of an earlier run. */
@@ -76,13 +76,13 @@ export class Run {
     return new Promise((resolve) => this.#atEnd.push(resolve));
   }
 
-  /** Whether a lost session has ended the run, while its handler goes on and cannot know that. */
+  /** Whether a lost session has ended the run, while its handler goes on without noticing. */
   get isResumable(): boolean {
-    return this.#phase === 'abandoned' && this.owner.session.aborted && !this.#knowsSignal;
+    return this.#phase === 'abandoned' && this.owner.session.aborted && !this.#hasNoticed;
   }
 
-  get #knowsSignal(): boolean {
-    return (this.#handling?.by ?? this).#controller !== undefined;
+  get #hasNoticed(): boolean {
+    return (this.#handling?.by ?? this).#controller?.isNoticed === true;
   }
 
   /**
@@ -162,24 +162,21 @@ export class Run {
 
   #signal(): AbortSignal {
     if (this.#controller !== undefined) return this.#controller.signal;
-    this.#controller = sharedController();
-    if (this.#reason !== undefined) this.#controller.abort(this.#reason);
     // Reading the session's signal checks its deadline, even before timers have run after a pause.
     const { session } = this.owner;
-    return checkOnRead(
-      this.#controller.signal,
-      () => session.aborted && this.abort(session.reason),
-    );
+    this.#controller = new RunSignal(() => session.aborted && this.abort(session.reason));
+    if (this.#reason !== undefined) this.#controller.abort(this.#reason);
+    return this.#controller.signal;
   }
 
   /** @param result what the handler has returned or thrown */
   #settle(result: unknown, hasThrown: boolean): void {
     const { by } = this.#handling ?? { by: this };
     // The signal of an earlier run has aborted long ago.
-    const isCut = by !== this && this.#knowsSignal && !hasThrown;
-    const outcome = outcomeOf(this.#phase, hasThrown || isCut, this.#knowsSignal);
+    const isCut = by !== this && this.#hasNoticed && !hasThrown;
+    const outcome = outcomeOf(this.#phase, hasThrown || isCut, this.#hasNoticed);
     const cause = isCut ? by.#reason : result;
-    const error = this.isOverdue && !this.#knowsSignal ? cause : (this.#reason ?? cause);
+    const error = this.isOverdue && !this.#hasNoticed ? cause : (this.#reason ?? cause);
     this.#on('settle');
     if (outcome === 'done') this.#end(this.#done(result));
     else if (outcome === 'failed') this.#end(this.#failed(error, 0));
@@ -239,12 +236,11 @@ export class Run {
     return stack ? [id, token, 'dead', 0, text, stack] : [id, token, 'dead', 0, text];
   }
 
-  /** Its `signal` is not the getter, whose use would count as the handler's. */
+  /** Its `signal` is another one, since a look at the run's would count as the handler's. */
   #failedRun(isLast: boolean): FailedRun {
     const { id, token, attempt, due, traceparent, key } = this.call;
-    const unread =
-      this.#reason === undefined ? new AbortController().signal : AbortSignal.abort(this.#reason);
-    const signal = this.#controller?.signal ?? unread;
+    const reason = this.#reason;
+    const signal = reason === undefined ? new AbortController().signal : AbortSignal.abort(reason);
     const { data } = this.#given ?? { data: shownData(this.#claim[4]) };
     return { id, token, attempt, due, traceparent, key, signal, data, isLast };
   }

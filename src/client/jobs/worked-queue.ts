@@ -80,6 +80,8 @@ export class WorkedQueue {
     if (this.#declared !== undefined) this.#declared.level = level;
     if (dateRequest !== undefined) {
       const { serial, cron, timeZone, after } = dateRequest;
+      // This response stays if the rule has no date here.
+      this.#plan = [serial, 0];
       this.#plan = [serial, nextRun(cron, timeZone, after)];
     }
     this.#wakeIn(this.#plan === undefined ? nextInMs : 0);

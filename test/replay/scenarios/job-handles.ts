@@ -125,6 +125,8 @@ function repetitions(log: Recorder): void {
   end(log, a, claim(log, a), 'failed', 1);
   log.each([keyed({ rule: RULE, data: '3' }), discard()]);
   log.expect('txn', txn(times(101, (i) => keyed({ key: `k${i}`, rule: RULE }))));
+  claim(log, a, { count: 0, plan: [claim(log, a, { count: 0 }).dateRequest!.serial, 0] });
+  log.checkpoint();
   for (let i = 0; i < 2; i++) {
     const { serial, after } = claim(log, a, { count: 0 }).dateRequest!;
     claim(log, a, { count: 0, plan: [serial, after + 1000] });
