@@ -10,6 +10,7 @@ import { PermanentError, testJobs, type FailedRun, type JobRun } from '../../src
 const now = new Date('2030-03-29T12:00Z');
 const HOUR = 3_600_000;
 const quiet = { onError: () => undefined };
+const listener = () => undefined;
 const begin = () => testJobs({ now, patience: 0 });
 
 /** A queue with one job, whose first run lasts until `finish` is called. */
@@ -61,7 +62,6 @@ test('[JOB-6] [JOB-26] a handler that reads its aborted signal is unfinished', a
 });
 
 test('[JOB-25] only a handler that the abort may have reached is unfinished', async () => {
-  const listener = () => undefined;
   const uses: Record<string, (run: JobRun) => unknown> = {
     'done: logs the run': (run) => JSON.stringify(run),
     'done: checks it at first': ({ signal }) => signal.throwIfAborted(),
@@ -218,7 +218,8 @@ test('[JOB-34] a schema accepts what has fitting JSON, and errors name the remed
     to = 'a@example.com';
     createdAt = now;
   }
-  const queue = jobs.queue('q', { schema: z.looseObject({ to: z.string() }) as z.ZodType });
+  const schema: z.ZodType = z.looseObject({ to: z.string() });
+  const queue = jobs.queue('q', { schema });
   const { id } = await queue.add(new User(), { delay: -5, traceparent: null });
   const { data, due } = (await jobs.get(id))!;
   assert.deepEqual([data, due], [{ to: 'a@example.com', createdAt: now.toJSON() }, +now]);

@@ -12,6 +12,11 @@ const only = { timeout: '20s', signal: new AbortController().signal };
 const untilState = (queue, key, state) =>
   until(`${key} is ${state}`, async () => (await queue.get(key))?.state === state);
 
+const double = (number, { key }) => {
+  if (key === 'bad') throw new Error('no luck');
+  return 2 * number;
+};
+
 for (const [where, { jobs }] of Object.entries({ node, client })) {
   await check(`${where}: replace, cron, get and discard by key`, async () => {
     const queue = jobs.queue(`${where}/keys`);
@@ -30,10 +35,6 @@ for (const [where, { jobs }] of Object.entries({ node, client })) {
 
   await check(`${where}: retryFor, keep, onError, and the handle of a handler`, async () => {
     const [queue, failures] = [jobs.queue(`${where}/kept`), []];
-    const double = (number, { key }) => {
-      if (key === 'bad') throw new Error('no luck');
-      return 2 * number;
-    };
     const handler = queue.work(double, {
       retryFor: '200ms',
       retryDelay: '50ms',
