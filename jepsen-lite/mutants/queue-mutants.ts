@@ -144,10 +144,10 @@ const bugs: readonly Mutant[] = [
   },
   {
     id: 'job-undiscarded',
-    breaks: 'discard leaves the waiting job of its key',
+    breaks: 'discard leaves the rule and the waiting job of its key',
     file: 'src/jobs/commands.js',
     text: 'for (const job of found) {',
-    replacement: 'for (const job of found.filter(({ lane }) => lane !== Lane.waiting)) {',
+    replacement: 'for (const job of found.filter(({ lane }) => lane === Lane.running)) {',
   },
   {
     id: 'job-rule-ends',

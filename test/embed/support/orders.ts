@@ -175,7 +175,11 @@ export class Cluster implements AsyncDisposable {
     await using client = await connect({ endpoints: this.endpoints });
     const { members } = await client.verify();
     assert.deepEqual(new Set(members.map(({ state }) => state)), new Set(['equal']));
-    for (const node of this.nodes.values()) assert.equal(node.status().machineFault, undefined);
+    for (const node of this.nodes.values()) {
+      // A node that has just fetched the state reports its comparison for a moment.
+      await until('the comparison', () => !node.status().machineFault?.includes('is briefly'));
+      assert.equal(node.status().machineFault, undefined);
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
