@@ -129,6 +129,11 @@ export class Queues {
     this.#replace(job, { ...changed, lane, at: due, due });
   }
 
+  /** Makes a retry due at a date that is skipped for it, so that no backoff outlasts the period. */
+  bringForward(job: Job): void {
+    if (job.lane === Lane.waiting && job.due > this.date) this.enqueue(job, this.date);
+  }
+
   /** Begins an attempt in the command's session. */
   claim(job: Job): Job {
     const [at, attempt, token] = [this.call.session, job.attempt + 1, this.nextNumber()];

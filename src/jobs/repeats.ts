@@ -1,6 +1,6 @@
 /**
  * The rules of keys, which `add` sets with `cron`. A rule is stored as the job of its next date,
- * apart from the key's other jobs, so nothing that happens to a run can change it.
+ * apart from the key's other jobs, so it outlasts whatever happens to a run.
  *
  *     unplanned ──a worker computes its date──> planned ──the date comes──> an ordinary job
  *         └<──────── a copy, for the date after ───────────────┘
@@ -13,6 +13,7 @@ import { hurry } from './turns.ts';
 const BATCH = 100;
 /** A date for whose job there is no memory is tried again after this time. */
 const FULL_MS = 5_000;
+/** How far a rule moves back among those to plan if a worker cannot compute its date. */
 const ASIDE_MS = 60_000;
 
 /**
@@ -48,9 +49,7 @@ export function fireRepeats(queues: Queues, name: string): number {
     if (job === undefined || job.due > date || left === 0) return job?.due ?? Infinity;
     const unfinished = withKey(state, 'keys', job);
     if (unfinished !== undefined) {
-      // No backoff outlasts the rule's period.
-      if (unfinished.lane === Lane.waiting && unfinished.due > date)
-        queues.enqueue(unfinished, date);
+      queues.bringForward(unfinished);
       hurry(queues, unfinished);
       queues.move(job, Lane.unplanned, date);
       continue;

@@ -107,8 +107,8 @@ export function queueFull(queues: Queues, name: string, bytes: number): Rejected
   const ownRemedy =
     dead > waiting ? 'Discard dead letters, set `keep.dead`' : 'Run more workers, discard jobs';
   const remedy = others > 2 * own ? 'Empty the other queues (see `holdfast jobs`)' : ownRemedy;
-  const raise = call.limit === 'maxStateBytes' ? more : `raise the limit ${call.limit}`;
-  const text = `${full}: ${held}. ${share} of ${mib(call.maxBytes)}. ${remedy}, or ${raise}`;
   const isOwn = call.limit === 'maxMachineBytes';
+  const raise = isOwn ? `raise the limit ${call.limit}` : more;
+  const text = `${full}: ${held}. ${share} of ${mib(call.maxBytes)}. ${remedy}, or ${raise}`;
   return rejected('state-full', text, isOwn ? limitFields(call.limit, call.maxBytes) : OF_STATE);
 }

@@ -76,7 +76,7 @@ export function nextDate(queues: Queues, name: string): number {
 export function dateRequest({ state }: Queues, name: string): DateRequest | undefined {
   const schedule = state.schedules.get(name);
   if (schedule === undefined || schedule.next !== undefined) {
-    const job = firstIn(state, name, Lane.unplanned);
+    const job = state.ruleKeys.size === 0 ? undefined : firstIn(state, name, Lane.unplanned);
     return job && { ...job.rule!, missed: 'once', serial: job.number, after: job.due };
   }
   const { cron, timeZone, missed } = schedule.rule;
@@ -90,16 +90,17 @@ export function addRun(
   number: number,
   due: number,
 ): { id: string; added: boolean } {
-  const { state, date } = queues;
+  const { state } = queues;
   const id = idOf({ queue, number });
   if (state.jobs.has(id)) return { id, added: false };
   const { rule, isSuspect } = state.schedules.get(queue)!;
   if (rule.overlap === 'skip' || queues.get(queue)!.waiting >= MAX_WAITING) {
     const lanes = [Lane.waiting, Lane.lost, Lane.running];
     const earlier = lanes.map((lane) => firstIn(state, queue, lane)).find(Boolean);
-    // A retry is brought forward, so that no backoff outlasts the schedule's period.
-    if (earlier?.lane === Lane.waiting && earlier.due > date) queues.enqueue(earlier, date);
-    if (earlier !== undefined) return { id: idOf(earlier), added: false };
+    if (earlier !== undefined) {
+      queues.bringForward(earlier);
+      return { id: idOf(earlier), added: false };
+    }
   }
   queues.insert({ queue, number, due, isScheduled: true, isSuspect }, '');
   return { id, added: true };

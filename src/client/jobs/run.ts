@@ -108,15 +108,13 @@ export class Run {
     } catch (error) {
       [result, hasThrown] = [error, true];
     }
-    inContext(() => this.#settle(result, hasThrown));
+    this.#settle(result, hasThrown);
   }
 
   /** Aborts the signal, and ends the run when its handler does, or a moment later. */
   abort(reason: unknown, event: 'abort' | 'stop' = 'abort'): void {
     if (!this.#on(event)) return;
-    this.#after(STOP_STEP_MS.abortedJob, () =>
-      this.owner.settings.inContext(() => this.#abandon()),
-    );
+    this.#after(STOP_STEP_MS.abortedJob, () => this.#abandon());
     this.#abortSignal(reason);
   }
 
@@ -179,7 +177,7 @@ export class Run {
     const error = this.isOverdue && !this.#hasNoticed ? cause : (this.#reason ?? cause);
     this.#on('settle');
     if (outcome === 'done') this.#end(this.#done(result));
-    else if (outcome === 'failed') this.#end(this.#failed(error, 0));
+    else if (outcome === 'failed') this.#fail(error, 0);
     else if (outcome === 'returned') this.#end([this.call.id, this.call.token, 'returned', 0]);
   }
 
@@ -190,7 +188,12 @@ export class Run {
     const isStop = this.#phase === 'stopping';
     this.#on('abandon');
     if (isStop) this.#end([this.call.id, this.call.token, 'returned', lostDelayMs]);
-    else this.#end(this.#failed(this.#reason, session.aborted ? lostDelayMs : 0));
+    else this.#fail(this.#reason, session.aborted ? lostDelayMs : 0);
+  }
+
+  /** `onError` and `retryDelay` run in the context of the declaration. */
+  #fail(error: unknown, minDelayMs: number): void {
+    this.#end(this.owner.settings.inContext(() => this.#failed(error, minDelayMs)));
   }
 
   #end(end: EndedRun): void {

@@ -56,11 +56,9 @@ export class CurrentAuthorizationState implements AuthorizationState {
 
   isKept({ name, token }: Omit<QueueEntryRef, 'session'>): boolean {
     if (!supports(this.level, 'keptEntries')) return false;
+    const held = this.#state.store.locks.queue(name)?.heldWith(token);
     // Otherwise only a lock-delay lets an entry outlast its session.
-    for (const one of this.#state.store.locks.queue(name)?.granted.values() ?? []) {
-      if (one.token === token) return one.terms.delayMs === 0 && !this.isOpen(one.session);
-    }
-    return false;
+    return held?.terms.delayMs === 0 && !this.isOpen(held.session);
   }
 
   sessionWith(lease: LeaseId): SessionId | undefined {

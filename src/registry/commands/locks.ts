@@ -1,6 +1,5 @@
 import { supports } from '../../base/index.ts';
 import { type ExecutionContext, type CommandOf, lockedBy } from '../execution-context.ts';
-import type { LockQueue, QueueEntry } from '../store/lock-queue.ts';
 import { storeTerms } from '../store/lock-queue-entry.ts';
 import { checkKey, checkLabel, checkTerms, registryError, show } from '../limit-checks.ts';
 import type { FencingToken, LockTerms, RegistryError, RegistryResult } from '../schema/types.ts';
@@ -110,7 +109,7 @@ export function breakLock(
   const { limits } = state;
   const rejection = checkLabel('reason', reason, limits);
   if (rejection !== undefined) return rejection;
-  const queueEntry = heldWith(state.store.locks.queue(name), token);
+  const queueEntry = state.store.locks.queue(name)?.heldWith(token);
   if (queueEntry === undefined) {
     return checkKey(name, state) ?? notHeld(context, name, `token ${token} is not its holder's`);
   }
@@ -124,16 +123,10 @@ export function checkHeld(
   name: ByteString,
   token: FencingToken,
 ): RegistryError | undefined {
-  if (heldWith(context.state.store.locks.queue(name), token) !== undefined) return undefined;
+  if (context.state.store.locks.queue(name)?.heldWith(token) !== undefined) return undefined;
   return (
     checkKey(name, context.state) ?? notHeld(context, name, `token ${token} is not its holder's`)
   );
-}
-
-function heldWith(queue: LockQueue | undefined, token: FencingToken): QueueEntry | undefined {
-  for (const queueEntry of queue?.granted.values() ?? [])
-    if (queueEntry.token === token) return queueEntry;
-  return undefined;
 }
 
 function notHeld(context: ExecutionContext, name: ByteString, why: string): RegistryError {

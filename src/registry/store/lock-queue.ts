@@ -50,6 +50,13 @@ export class LockQueue {
       : undefined;
   }
 
+  /** Returns the granted entry with this token. */
+  heldWith(token: FencingToken): QueueEntry | undefined {
+    for (const queueEntry of this.granted.values())
+      if (queueEntry.token === token) return queueEntry;
+    return undefined;
+  }
+
   find(session: SessionId): QueueEntry | undefined {
     return this.granted.get(session) ?? this.waiting.get(session);
   }
