@@ -55,3 +55,4 @@ export * from './units.ts';
 export * from './unreachable.ts';
 export * from './wrong-program.ts';
 export { SharedCall } from './shared-call.ts';
+export * from './growing-timeouts.ts';

@@ -2,6 +2,7 @@ import { withCaller } from './calls/caller-trace.ts';
 import { HoldfastError } from '../base/index.ts';
 import type { Diagnostic, MemberStatus } from '../protocol/index.ts';
 import { checkRealTimers } from '../system/index.ts';
+import { lookupHost, parseAddress, systemLookups } from '../wire/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
 import { ClusterPin } from './link/cluster-pin.ts';
@@ -101,8 +102,17 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
 
 const MAX_CONNECT_TIMEOUT_MS = 1_000;
 const MIN_CONNECT_TIMEOUT_MS = 100;
-/** Timeout of a status request. A node that takes longer is reported as unreachable. */
+/**
+ * A node is reported as unreachable if its status takes longer than this, and longer than
+ * `STATUS_SHARE` of the call's timeout.
+ */
 const STATUS_TIMEOUT_MS = 2_000;
+const STATUS_SHARE = 0.4;
+/**
+ * The first lookups of a process may take this many timeouts, before a call's own begins. Behind a
+ * dead name server each takes 5 s, which is the default timeout, and only two run at once.
+ */
+const LOOKUP_TIMEOUTS = 2;
 
 /**
  * Connects to a cluster through any of its nodes, and follows its leader. Resolves when a node has
@@ -111,7 +121,8 @@ const STATUS_TIMEOUT_MS = 2_000;
  * from this one: its sessions are lost then, and its watches end with `compacted`.
  *
  * @throws HoldfastError `invalid-argument` for invalid options; `connection-lost` if no endpoint
- * could be reached within `requestTimeout`, with the reason for each. If all endpoints reject the
+ * could be reached within `requestTimeout`, with the reason for each. A slow first DNS
+ * lookup gets up to twice that time before. If all endpoints reject the
  * client permanently, it throws without waiting: `wrong-cluster` if their cluster does not match
  * `clusterName` or `clusterId`, `wrong-certificate` if either side does not trust the other's
  * certificate, `not-logged-in` if the password or token is wrong or has ended, `wrong-version`, or
@@ -154,11 +165,9 @@ export function connectWith(settings: ConnectSettings): NodeBoundClient {
 async function withDiscovered(settings: ConnectSettings): Promise<ConnectSettings> {
   if (settings.discovery === undefined) return settings;
   const found = new Endpoints(settings.endpoints, systemClientEnvironment, settings.discovery);
-  await settledWithin(
-    found.rediscover(),
-    settings.registry.requestTimeoutMs,
-    systemClientEnvironment,
-  );
+  const [discovered, { requestTimeoutMs }] = [found.rediscover(), settings.registry];
+  await awaitDns(discovered, requestTimeoutMs);
+  await settledWithin(discovered, requestTimeoutMs, systemClientEnvironment);
   if (found.named.length > 0) return { ...settings, endpoints: found.named };
   throw new HoldfastError('connection-lost', `discover: ${found.discoveryFault}`);
 }
@@ -183,7 +192,7 @@ export async function statusOf(
   const settings = await withDiscovered(connectSettings(options));
   const { requestTimeoutMs } = settings.registry;
   const pin = settings.clusterId === '' ? undefined : new ClusterPin(settings.clusterId);
-  return await probeAll(settings, endpointsOf(settings, pin, STATUS_TIMEOUT_MS), requestTimeoutMs);
+  return await probeAll(settings, endpointsOf(settings, pin, requestTimeoutMs), requestTimeoutMs);
 }
 
 /**
@@ -198,10 +207,14 @@ function probeAll(
   timeoutMs: number,
 ): Promise<EndpointStatus[]> {
   const { endpoints } = settings;
-  const statusTimeoutMs = Math.min(STATUS_TIMEOUT_MS, timeoutMs);
+  const statusTimeoutMs = Math.min(
+    Math.max(STATUS_TIMEOUT_MS, STATUS_SHARE * timeoutMs),
+    timeoutMs,
+  );
   const anonymous = endpointsOf({ ...settings, login: {} }, undefined, statusTimeoutMs);
   const hasLogin = credentialsOf(settings.login) !== undefined;
   const statusAt = async (endpoint: string): Promise<EndpointStatus> => {
+    await awaitDns(resolved(endpoint), timeoutMs);
     const first = await probe(endpoint, anonymous, systemClientEnvironment, statusTimeoutMs);
     if (!hasLogin || first.status === undefined) return first;
     const { status, error = '' } = await probe(
@@ -239,6 +252,16 @@ export async function diagnoseNode(
   }
 }
 
+/** Waits for `found`, but only while the system's name servers are being asked. */
+function awaitDns(found: Promise<void>, timeoutMs: number): Promise<void> {
+  const ended = Promise.race([found, systemLookups.idle]);
+  return settledWithin(ended, LOOKUP_TIMEOUTS * timeoutMs, systemClientEnvironment);
+}
+
+async function resolved(endpoint: string): Promise<void> {
+  await lookupHost(parseAddress(endpoint).host);
+}
+
 function endpointsOf(
   settings: ConnectSettings,
   pin: ClusterPin | undefined,
@@ -273,6 +296,7 @@ class ClusterClient implements NodeBoundClient {
   readonly #settings: ConnectSettings;
   readonly #open: OpenEndpoint;
   readonly #endpoints: Endpoints;
+  readonly #firstDiscovery: Promise<void>;
 
   constructor(settings: ConnectSettings) {
     this.#settings = settings;
@@ -285,7 +309,7 @@ class ClusterClient implements NodeBoundClient {
       systemClientEnvironment,
       settings.discovery,
     );
-    void this.#endpoints.rediscover();
+    this.#firstDiscovery = this.#endpoints.rediscover();
     this.#link = new RetryingLink({
       endpoints: this.#endpoints,
       open,
@@ -321,6 +345,10 @@ class ClusterClient implements NodeBoundClient {
   }
 
   async reached(): Promise<void> {
+    const { endpoints, registry } = this.#settings;
+    const found =
+      endpoints.length > 0 ? Promise.any(endpoints.map(resolved)) : this.#firstDiscovery;
+    await awaitDns(found, registry.requestTimeoutMs);
     await this.#call({ type: 'status' }, undefined, true);
   }
 

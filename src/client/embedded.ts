@@ -3,6 +3,9 @@ import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
 import { tcpEndpoints } from './link/tcp-endpoint.ts';
 import { RetryingLink } from './link/retrying-link.ts';
+import { ClusterPin } from './link/cluster-pin.ts';
+import { MAX_TIMEOUT_FACTOR } from './link/connector.ts';
+import type { OtherNodes } from './link/detour.ts';
 import { SILENCE_MS } from './link/connection.ts';
 import { parseDuration } from './values/arguments.ts';
 import { programNamed, type ClientEnvironment } from './time/environment.ts';
@@ -37,6 +40,29 @@ export interface EmbeddedOptions {
    * Returns the keys that authenticate this node to other members; undefined if none are required.
    */
   readonly nodeKeys?: () => LoginKeys | undefined;
+  /**
+   * The nodes that take the calls while this one is cut off from the leader. They grant a node's
+   * permissions, so a registry that acts for a user must not have them.
+   */
+  readonly others?: OtherNodes;
+}
+
+/** A node's cluster, and the addresses at which the node reaches the other members. */
+export interface Peers {
+  readonly clusterId: string;
+  readonly addresses: readonly string[];
+}
+
+type DialOptions = Omit<EmbeddedOptions, 'openChannel'>;
+
+/** Returns the option `others` for members on a real network. */
+export function othersOverTcp(given: DialOptions, peers: () => Peers | undefined): OtherNodes {
+  const options = { ...given, settings: named(given) };
+  return {
+    addresses: () => peers()?.addresses ?? [],
+    open: (address, events) =>
+      openAsNode(options, new ClusterPin(peers()?.clusterId ?? ''))(address, events),
+  };
 }
 
 /** The user on whose behalf a node queries another node. */
@@ -84,6 +110,7 @@ export function embeddedRegistry(given: EmbeddedOptions): EmbeddedParts {
     open: openHere,
     environment,
     followLeader: false,
+    others: options.others,
     maxInFlight: settings.maxInFlight,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     silenceMs: 0,
@@ -139,7 +166,7 @@ function throughLeader(
 }
 
 /** Returns the settings with a default client name, made of the program's name and the node id. */
-function named({ settings, environment, nodeId }: EmbeddedOptions): RegistrySettings {
+function named({ settings, environment, nodeId }: DialOptions): RegistrySettings {
   const { program } = environment;
   if (settings.name !== '' || program === undefined) return settings;
   return { ...settings, name: `${program.name} (node ${nodeId})` };
@@ -170,24 +197,25 @@ function backupFromNode(
  * in the membership.
  */
 function openMembers(options: EmbeddedOptions, openHere: OpenEndpoint): OpenMember {
-  const openThere = openOthers(options);
-  return ({ id, address }, events: EndpointEvents) => {
-    if (id === options.nodeId) return openHere(address, events);
-    const keys = options.nodeKeys?.();
-    const open = keys === undefined ? openThere : withLogin(openThere, nodeCredentials(keys));
-    return open(address, events);
-  };
+  return ({ id, address }, events: EndpointEvents) =>
+    (id === options.nodeId ? openHere : openAsNode(options))(address, events);
 }
 
-/** Connects to members by TCP, with the certificate of this node. */
-function openOthers(options: EmbeddedOptions): OpenEndpoint {
+function openAsNode(options: DialOptions, pin?: ClusterPin): OpenEndpoint {
+  const [open, keys] = [openOthers(options, pin), options.nodeKeys?.()];
+  return keys === undefined ? open : withLogin(open, nodeCredentials(keys));
+}
+
+/**
+ * Connects to members by TCP, with the certificate of this node. A pin must not outlast one
+ * connection, since the node's cluster may change when it is reinstalled.
+ */
+function openOthers(options: DialOptions, pin?: ClusterPin): OpenEndpoint {
   const { clusterName, environment, settings, tls } = options;
   return tcpEndpoints({
     clusterName,
-    // No pinned cluster id: the addresses come from the node's own member list, and the node's
-    // cluster may change when it is reinstalled.
-    pin: undefined,
-    connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    pin,
+    connectTimeoutMs: MAX_TIMEOUT_FACTOR * CONNECT_TIMEOUT_MS,
     environment,
     program: programNamed(settings.name, environment),
     tls,

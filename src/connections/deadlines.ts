@@ -25,17 +25,19 @@ export interface DeadlineFactors {
    * user to pick a certificate.
    */
   readonly isHttpPort: boolean;
+  /** `handshakeTimeoutMs`, or more if a handshake from the same host has timed out lately. */
+  readonly handshakeMs: number;
   readonly idleMs: number | undefined;
   readonly unreadBytes: number;
 }
 
 export function deadlineMs(phase: Phase, limits: ConnectionLimits, of: DeadlineFactors): number {
-  const { clientStallMs, handshakeTimeoutMs } = limits;
+  const { clientStallMs } = limits;
   switch (phase) {
     case 'handshake':
-      return of.isHttpPort ? Math.min(clientStallMs, HEADERS_MS) : handshakeTimeoutMs;
+      return of.isHttpPort ? Math.min(clientStallMs, HEADERS_MS) : of.handshakeMs;
     case 'hello':
-      return handshakeTimeoutMs;
+      return of.handshakeMs;
     case 'headers':
       return Math.min(clientStallMs, HEADERS_MS);
     case 'body':

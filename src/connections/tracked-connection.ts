@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { GrowingTimeouts } from '../base/index.ts';
 import { InvariantError } from '../base/index.ts';
 import { queueMicrotask } from '../system/index.ts';
 import { MAX_HELLO_BYTES } from '../wire/index.ts';
@@ -25,6 +26,8 @@ const HANGING_AFTER_MS = 1_000;
 /** The part of `ConnectionTracker` that a connection uses. */
 export interface ConnectionOwner {
   readonly limits: ConnectionLimits;
+  /** The timeouts of handshakes, by remote host. */
+  readonly handshakes: GrowingTimeouts;
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests;
@@ -79,6 +82,7 @@ export class TrackedConnection {
   readonly #owner: ConnectionOwner;
   readonly #tcp: Socket;
   readonly #isHttpPort: boolean;
+  readonly #handshakeMs: number;
   readonly #clock = new WaitClock();
   #socket: Socket;
   #handler: ProtocolHandler | undefined = undefined;
@@ -101,6 +105,7 @@ export class TrackedConnection {
     this.#owner = owner;
     this.#tcp = tcp;
     this.#socket = tcp;
+    this.#handshakeMs = owner.handshakes.ms(this.host);
     this.#isHttpPort = port.isHttp;
     this.#opening = port.isTls ? 'handshake' : 'hello';
     this.#follow(tcp);
@@ -283,10 +288,15 @@ export class TrackedConnection {
     const { waitedMs } = this.#clock;
     const { unreadBytes } = this;
     const factors = { isHttpPort: this.#isHttpPort, idleMs: this.#handler?.idleMs, unreadBytes };
-    const limitMs = deadlineMs(phase, this.#owner.limits, factors);
+    const limitMs = deadlineMs(phase, this.#owner.limits, {
+      ...factors,
+      handshakeMs: this.#handshakeMs,
+    });
     const probeMs = PROBE_AT * limitMs;
     if (phase === 'idle' && beforeMs < probeMs && waitedMs >= probeMs) this.#handler?.probe?.();
     if (beforeMs >= probeMs && waitedMs >= limitMs) {
+      if (phase === 'handshake' || phase === 'hello')
+        this.#owner.handshakes.took(this.host, limitMs);
       this.cut(phase, timeoutReason(phase, limitMs, unreadBytes));
     }
   }

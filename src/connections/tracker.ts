@@ -10,6 +10,7 @@
  */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { GrowingTimeouts } from '../base/index.ts';
 import { gauge, type Metric, type Sample } from '../metrics/index.ts';
 import { clearTimeout, machineClock, setTimeout } from '../system/index.ts';
 import { AddressGroups } from './address-groups.ts';
@@ -42,6 +43,7 @@ const STALL_REMEDY = 'if this repeats, check the other side and the network for 
 
 export class ConnectionTracker implements ConnectionOwner {
   readonly limits: ConnectionLimits;
+  readonly handshakes: GrowingTimeouts;
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests = new PacedRequests();
@@ -64,6 +66,7 @@ export class ConnectionTracker implements ConnectionOwner {
   /** @param limits omitted client limits default to `Infinity` */
   constructor(log: Log, limits: Partial<ConnectionLimits> = {}) {
     this.limits = withDefaults(limits);
+    this.handshakes = new GrowingTimeouts(this.limits.handshakeTimeoutMs, machineClock);
     const { maxBacklogBytes, maxHeapBytes, clientStallMs, clientIdleMs } = this.limits;
     this.backlog = new ConnectionBudget(
       maxBacklogBytes,

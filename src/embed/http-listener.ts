@@ -21,6 +21,7 @@ export interface ListenerOptions {
   readonly listen: string;
   readonly advertise?: string;
   readonly tls?: ServerTls;
+  readonly settings?: { readonly electionTimeoutMs?: number };
 }
 
 /** Serves HTTP from before the node's start, which may wait for other nodes, until its end. */
@@ -61,7 +62,7 @@ export async function openHttpListener(
   const binding = httpBinding(options.http, listen);
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
   const names = hostsOf([listen, advertise]);
-  const connections = trackConnections(log, limits);
+  const connections = trackConnections(log, limits, options.settings);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();

@@ -11,7 +11,12 @@ import {
   type Verification,
   type VerifyOptions,
 } from '../client/index.ts';
-import { embeddedRegistry, type EmbeddedParts } from '../client/embedded.ts';
+import {
+  embeddedRegistry,
+  othersOverTcp,
+  type EmbeddedParts,
+  type Peers,
+} from '../client/embedded.ts';
 import { registrySettings, type RegistrySettings } from '../client/values/settings.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { OpenChannel } from '../protocol/index.ts';
@@ -109,6 +114,7 @@ export interface ServedRegistry {
   readonly node: HoldfastNode & Stoppable;
   readonly server: RunningServer;
   readonly view: HttpNode;
+  readonly peers: () => Peers;
   /** Stops a removed node without a final snapshot: its store will not be read again. */
   readonly stopRemoved: () => Promise<void>;
 }
@@ -167,16 +173,26 @@ export async function serveRegistry(
   // Looks the service up each time, since a reinstall replaces it.
   const openChannel: OpenChannel = (events) => server.service.openChannel(events);
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
-  const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
+  const peers = (): Peers => peersOf(server.node, options.routes);
+  const others = othersOverTcp({ ...common, nodeKeys }, peers);
+  const parts = embeddedRegistry({ ...common, openChannel, nodeKeys, others });
   const stopTimeoutMs = options.settings?.stopTimeoutMs;
   const around = { leaderships, tls, log, connections, stopTimeoutMs, environment };
   const node = new RegistryNode(server, parts, around, etcd, ofReplica?.skipSnapshot);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
     metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
   });
-  started = { node, server, view, stopRemoved: () => node.stopServing() };
+  started = { node, server, view, peers, stopRemoved: () => node.stopServing() };
   etcd?.started(etcdView(server, tls !== undefined, options.etcdVersion));
   return started;
+}
+
+function peersOf(node: RaftNode, routes: ServerOptions['routes']): Peers {
+  const { clusterId, membership } = node.status();
+  const routed = new Map(Object.entries(routes ?? {}));
+  const members = clusterId === '' ? [] : Object.entries(membership?.members ?? {});
+  const others = members.filter(([id]) => id !== node.id);
+  return { clusterId, addresses: others.map(([id, { address }]) => routed.get(id) ?? address) };
 }
 
 function diagnoseOf(

@@ -41,7 +41,12 @@ import {
 import { StartLog } from '../server/lifecycle/start-log.ts';
 import { checkNotAborted, startError } from '../server/lifecycle/start-error.ts';
 import { resolvePort } from '../server/lifecycle/start-server.ts';
-import { TcpTransport, type RenewableTls, type TcpTransportOptions } from '../transport/index.ts';
+import {
+  TcpTransport,
+  tcpLimitsOf,
+  type RenewableTls,
+  type TcpTransportOptions,
+} from '../transport/index.ts';
 
 export interface QueryOptions extends WaitOptions {
   /** How fresh the state that the query reads must be; `linearizable` by default. */
@@ -252,7 +257,8 @@ function assemble(
 ): RaftNode {
   const { store, stateMachine } = options;
   const { id, clusterName, address, peers, routes, settings, listen } = resolved;
-  const transport = new TcpTransport({ ...listen, environment, routes, ...port });
+  const limits = tcpLimitsOf(settings);
+  const transport = new TcpTransport({ ...listen, environment, routes, limits, ...port });
   return createNode({
     id,
     clusterName,

@@ -5,11 +5,17 @@
  */
 import type { LookupAddress } from 'node:dns';
 import { lookup, Resolver } from 'node:dns/promises';
-import { isIP, type LookupFunction } from 'node:net';
-import { clearTimeout, setTimeout } from '../system/index.ts';
+import { isIP } from 'node:net';
+import { messageOf } from '../base/index.ts';
+import { systemTimers } from '../system/index.ts';
+import { hostOf } from './address.ts';
+import { HostCache, isUnknownName } from './host-cache.ts';
+import { LookupQueue } from './lookup-queue.ts';
 
 /** How long a slow DNS server may delay the system resolver. It is well below a connect timeout. */
 const HEAD_START_MS = 250;
+/** A lookup in flight delays the end of its process, so a short command should prefetch nothing. */
+const PREFETCH_DELAY_MS = 500;
 
 interface DnsServer {
   readonly resolver: Resolver;
@@ -18,6 +24,10 @@ interface DnsServer {
 }
 
 const servers = new Map<string, DnsServer>();
+const timers = systemTimers;
+/** All lookups of this thread that use the name servers of the system. */
+export const systemLookups: LookupQueue<readonly string[]> = new LookupQueue(timers);
+const hosts = new HostCache(query, timers);
 
 /** Returns a resolver that queries one DNS server. Throws if `server` is no IP address. */
 export function resolverAt(server: string): Resolver {
@@ -40,36 +50,54 @@ export function isLocalhost(host: string): boolean {
   return /(?:^|\.)localhost\.?$/i.test(host);
 }
 
-/** Resolves to at least one address of a host, or rejects with the system resolver's error. */
+/**
+ * Resolves to at least one address of a host: the last good ones while DNS is slow or fails.
+ * Rejects with the system resolver's error.
+ */
 export async function lookupHost(host: string): Promise<LookupAddress[]> {
-  const bySystem = (): Promise<LookupAddress[]> => lookup(host, { all: true });
-  if (servers.size === 0 || isIP(host) !== 0 || isLocalhost(host)) return await bySystem();
-  const all = [...servers.values()];
-  const listing = all.filter(({ targets }) => targets.includes(host));
-  const byServer = Promise.any((listing.length > 0 ? listing : all).map((one) => at(one, host)));
-  const early = await new Promise<LookupAddress[] | undefined>((resolve) => {
-    const timer = setTimeout(() => resolve(undefined), HEAD_START_MS);
-    void byServer.then(resolve, () => resolve(undefined)).finally(() => clearTimeout(timer));
-  });
-  if (early !== undefined) return early;
-  const fallback = bySystem();
-  return await Promise.any([byServer, fallback]).catch(() => fallback);
-}
-
-async function at({ resolver }: DnsServer, host: string): Promise<LookupAddress[]> {
-  const found = await resolver.resolve4(host).catch(() => resolver.resolve6(host));
-  if (found.length === 0) throw new Error(`${host} has no address`);
+  const found = isIP(host) === 0 ? await hosts.resolve(host) : [host];
   return found.map((address) => ({ address, family: isIP(address) }));
 }
 
-const socketLookup: LookupFunction = (host, { all = false }, reply) => {
-  lookupHost(host).then(
-    (found) => (all ? reply(null, found) : reply(null, found[0]!.address, found[0]!.family)),
-    (error: NodeJS.ErrnoException) => reply(error, []),
-  );
-};
+/** Whether `host:port` is dialed at addresses that DNS no longer confirms. */
+export function isStaleAddress(address: string): boolean {
+  return hosts.isStale(hostOf(address) ?? '');
+}
 
-/** The options that make a socket use `lookupHost`; none while it equals the default. */
-export function lookupOptions(): { lookup?: LookupFunction } {
-  return servers.size === 0 ? {} : { lookup: socketLookup };
+/** Looks the new names in these addresses up, one by one: DNS may be down when they are needed. */
+export function prefetchHosts(addresses: readonly string[]): void {
+  const names = addresses.flatMap((address) => hostOf(address) ?? []);
+  const name = names.find((one) => isIP(one) === 0 && !hosts.has(one));
+  if (name === undefined) return;
+  const next = (): void => prefetchHosts(addresses);
+  timers.setDeadline(PREFETCH_DELAY_MS, () => void hosts.resolve(name).then(next, next));
+}
+
+async function query(host: string): Promise<readonly string[]> {
+  const bySystem = (): Promise<readonly string[]> =>
+    systemLookups.run(host, async () => {
+      return (await lookup(host, { all: true })).map(({ address }) => address);
+    });
+  if (servers.size === 0 || isLocalhost(host)) return await bySystem();
+  const all = [...servers.values()];
+  const listing = all.filter(({ targets }) => targets.includes(host));
+  const byServer = Promise.any((listing.length > 0 ? listing : all).map((one) => at(one, host)));
+  const early = await new Promise<string[] | undefined>((resolve) => {
+    const cancel = timers.setDeadline(HEAD_START_MS, () => resolve(undefined));
+    void byServer.then(resolve, () => resolve(undefined)).finally(cancel);
+  });
+  if (early !== undefined) return early;
+  return await Promise.any([byServer, bySystem()]).catch(({ errors }: AggregateError) => {
+    const [ofServers, ofSystem] = errors as [AggregateError, Error];
+    // The name is unknown only if the servers say so too.
+    throw ofServers.errors.every(isUnknownName) ? ofSystem : new Error(messageOf(ofSystem));
+  });
+}
+
+async function at({ resolver }: DnsServer, host: string): Promise<string[]> {
+  const both = [resolver.resolve4(host), resolver.resolve6(host)];
+  const found = (await Promise.all(both.map((one) => one.catch(() => [])))).flat();
+  if (found.length > 0) return found;
+  await Promise.all(both);
+  throw new Error(`${host} has no address`);
 }

@@ -20,6 +20,7 @@ export {
   type WireRule,
 } from './frame.ts';
 export * from './hello.ts';
+export { isUnknownName } from './host-cache.ts';
 export * from './host-lookup.ts';
 export * from './join-token.ts';
 export * from './login-token.ts';

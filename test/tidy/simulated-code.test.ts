@@ -77,7 +77,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/wire/certificate-trust.ts': 'dateNow dateNow dateNow setTimeout randomBytes',
     'src/wire/client-defects.ts': 'dateNow',
     'src/wire/failure-text.ts': 'dateNow',
-    'src/wire/host-lookup.ts': 'setTimeout',
+    'src/wire/host-lookup.ts': 'systemTimers',
     'src/wire/join-token.ts': 'dateNow',
     'src/wire/secure-context.ts': 'dateNow',
   },

@@ -89,6 +89,10 @@ class LoginChannel implements Channel, EndpointEvents {
     this.#events.reached?.();
   }
 
+  dialing(slowStep: () => string): void {
+    this.#events.dialing?.(() => (this.#state === 'opening' ? slowStep() : ' (during the login)'));
+  }
+
   arriving(): void {
     this.#events.arriving?.();
   }

@@ -39,6 +39,8 @@ export interface ConnectionEvents {
  * stalled. The timer is then restarted instead of blaming the node.
  */
 const STALLED = 1.5;
+/** TCP takes one round trip, and TLS, the hello and a login take four more. */
+const HANDSHAKE_FACTOR = 3;
 
 /**
  * The default `silenceMs` of network connections: a node that sends nothing for twice this long
@@ -51,13 +53,11 @@ export interface ConnectionOptions {
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;
   readonly events: ConnectionEvents;
-  /**
-   * Maximum time for the TCP connection. Without `responseTimeoutMs` it also covers the handshake.
-   */
+  /** Maximum time for the lookup and the TCP connection. */
   readonly connectTimeoutMs: number;
   /**
    * Maximum total time to connect and complete the handshake. It applies instead of
-   * `connectTimeoutMs` once the TCP connection is established.
+   * `connectTimeoutMs` once the TCP connection is established. By default three times as long.
    */
   readonly responseTimeoutMs?: number;
   /** Idle time for detecting an unresponsive node (see `IdleTimer`); 0 disables the checks. */
@@ -78,13 +78,19 @@ export class Connection {
   localAddress: string | undefined = undefined;
   /** The cluster level that the node last reported; 0 before the first report. */
   level = 0;
+  /** The address of the leader that the node last reported; '' if it knows none. */
+  leader = '';
+  /** The time from the TCP connection to the end of the handshake. */
+  handshakeMs = 0;
+  /** Names the step that is pending until the connection is open, as the end of an error. */
+  slowStep = (): string => '';
   #state: 'opening' | 'open' | 'closed' = 'opening';
   readonly #options: ConnectionOptions;
   #channel: Channel | undefined = undefined;
   readonly #exchanges = new IdTable<Exchange>();
   #lastId = 0;
   #retired = false;
-  #isReached = false;
+  #reachedAtMs: number | undefined = undefined;
   #rejections = 0;
   #cancelConnectTimer: () => void = () => {};
   readonly #silence: IdleTimer;
@@ -98,7 +104,7 @@ export class Connection {
       ping: () => this.post({ type: 'status', id: ++this.#lastId }),
       silent: () => events.silent?.(this),
       slow: () => events.slow?.(this),
-      dead: () => this.#end(`no data received for ${2 * silenceMs} ms`, undefined),
+      dead: () => this.#end(`no data received for ${this.#silence.deadMs} ms`, undefined),
     });
   }
 
@@ -107,10 +113,11 @@ export class Connection {
    * synchronously, before the caller would have a reference to the connection.
    */
   connect(): void {
-    const { connectTimeoutMs, open } = this.#options;
+    const { connectTimeoutMs, open, environment } = this.#options;
     this.#awaitOpening(connectTimeoutMs, connectTimeoutMs);
     const channel = open(this.address, {
-      reached: () => (this.#isReached = true),
+      dialing: (slowStep) => (this.slowStep = () => (this.isOpen ? '' : slowStep())),
+      reached: () => (this.#reachedAtMs = environment.now()),
       opened: (nodeId, localAddress, clusterId) => this.#opened(nodeId, localAddress, clusterId),
       arriving: () => this.#silence.noteActivity(),
       response: (response) => this.#received(response),
@@ -126,15 +133,20 @@ export class Connection {
    * fires.
    */
   #awaitOpening(leftMs: number, totalMs: number): void {
-    const { environment, connectTimeoutMs, responseTimeoutMs = connectTimeoutMs } = this.#options;
+    const { environment } = this.#options;
+    const responseTimeoutMs = this.#responseTimeoutMs;
     const begunAt = environment.now();
     this.#cancelConnectTimer = environment.setTimer(leftMs, () => {
-      if (this.#isReached && totalMs < responseTimeoutMs) {
+      if (this.#reachedAtMs !== undefined && totalMs < responseTimeoutMs) {
         this.#awaitOpening(responseTimeoutMs - totalMs, responseTimeoutMs);
       } else if (environment.now() - begunAt > leftMs * STALLED) {
         this.#awaitOpening(leftMs, totalMs);
-      } else this.#end(`no response within ${totalMs} ms`, undefined);
+      } else this.#end(`no response within ${totalMs} ms${this.slowStep()}`, undefined);
     });
+  }
+
+  get #responseTimeoutMs(): number {
+    return this.#options.responseTimeoutMs ?? HANDSHAKE_FACTOR * this.#options.connectTimeoutMs;
   }
 
   get isOpen(): boolean {
@@ -208,6 +220,12 @@ export class Connection {
     this.clusterId = clusterId;
     this.localAddress = localAddress;
     this.#state = 'open';
+    if (this.#reachedAtMs !== undefined) {
+      const tookMs = Math.round(this.#options.environment.now() - this.#reachedAtMs);
+      this.handshakeMs = Math.min(tookMs, this.#responseTimeoutMs);
+      // A starved node needs as long for its responses.
+      this.#silence.deadMs = Math.max(this.#silence.deadMs, 2 * this.handshakeMs);
+    }
     this.#cancelConnectTimer();
     // If the channel opened synchronously, `#channel` is not set yet, and `connect` reports
     // `opened` instead.
@@ -219,6 +237,7 @@ export class Connection {
     this.#options.events.arrival();
     this.#silence.noteActivity();
     if (response.type === 'leader') {
+      this.leader = response.address;
       this.level = response.level ?? this.level;
       if (response.members !== undefined) this.#options.events.members?.(response.members, this);
       this.#options.events.leader(response.address, this);

@@ -32,12 +32,14 @@ export interface ConnectorEvents {
   ready(connection: Connection): void;
   /** Called when all endpoints were tried without success. The connector keeps trying. */
   unreachable(): void;
+  /** Called when the main connection's node reports that it knows no leader. */
+  leaderless?(connection: Connection): void;
   arrival(): void;
   /** Called while the transfer of a large value delays the other responses on the connection. */
   slow(connection: Connection): void;
   /**
-   * Called when a former main connection is unresponsive. Its pending calls should move to the
-   * current main connection.
+   * Called when a former main connection is unresponsive or cut off. Its pending calls should move
+   * to the current main connection.
    */
   superseded(connection: Connection): void;
   /**
@@ -75,6 +77,14 @@ const MAX_LEADERS_TRIED = 8;
 const LEADERLESS_MS = 3_000;
 /** The same for a client that has no cluster yet, whose first call should not time out. */
 const UNBOUND_LEADERLESS_MS = 500;
+/** The shortest pause after a search that has found no other node. */
+const SEARCH_AGAIN_MS = 500;
+
+/** The search for another node than that of the main connection. */
+type Search =
+  | { readonly type: 'idle'; readonly failures: number; readonly notBeforeMs: number }
+  | { readonly type: 'dialing'; readonly failures: number; readonly left: readonly string[] };
+const NO_SEARCH: Search = { type: 'idle', failures: 0, notBeforeMs: -Infinity };
 
 /**
  * Keeps one main connection: to the leader if it can be reached, otherwise to any endpoint. It
@@ -96,6 +106,7 @@ export class Connector {
    */
   #round: string[] | undefined = undefined;
   #failedRounds = 0;
+  #search: Search = NO_SEARCH;
   #cancelBackoff: (() => void) | undefined = undefined;
   #leader = '';
   /** The highest level that any connection has reported. */
@@ -166,25 +177,36 @@ export class Connector {
     if (this.#main === connection) {
       const now = this.#options.environment.now();
       this.#leaderlessSince = address === '' ? Math.min(this.#leaderlessSince, now) : Infinity;
-      if (address !== '') this.#markClusterLost(false);
+      if (address === '') this.#options.events.leaderless?.(connection);
+      else this.#foundLeader();
       this.#watchForLeader(connection, address === '');
     }
     if (address !== '') this.leaderAt(address);
     else if (this.#main === connection) this.#leader = '';
   }
 
+  #foundLeader(): void {
+    this.#markClusterLost(false);
+    for (const one of this.#all) {
+      if (one.isOpen && one.leader === '') this.#options.events.superseded(one);
+    }
+  }
+
   /**
    * Fails over to another node if the connected node knows no leader for `LEADERLESS_MS`, even if
    * it rejects no request: a watch would receive nothing from a node that is partitioned or was
-   * removed. Repeats until there is a leader, since the other node may reject the client.
+   * removed. Repeats until there is a leader, since the other node may be cut off too: quickly at
+   * first, while sessions can still be saved.
    */
   #watchForLeader(connection: Connection, isLeaderless: boolean): void {
     this.#cancelLeaderWatch?.();
     this.#cancelLeaderWatch = undefined;
-    const { endpoints, environment } = this.#options;
-    if (!isLeaderless || this.#closed) return;
-    if (!endpoints.mayHaveOtherThan(connection.address)) return;
-    const waitMs = this.#isUnbound ? UNBOUND_LEADERLESS_MS : LEADERLESS_MS;
+    const { environment } = this.#options;
+    if (!isLeaderless || this.#closed || !this.#mayMove) return;
+    const forMs = environment.now() - this.#leaderlessSince;
+    const againMs = Math.min(LEADERLESS_MS, SEARCH_AGAIN_MS + forMs / 10);
+    const boundMs = forMs < LEADERLESS_MS ? LEADERLESS_MS - forMs : againMs;
+    const waitMs = this.#isUnbound ? UNBOUND_LEADERLESS_MS : Math.ceil(boundMs);
     this.#cancelLeaderWatch = environment.setTimer(waitMs, () => {
       if (this.#main !== connection) return;
       this.failOver(connection);
@@ -192,20 +214,33 @@ export class Connector {
     });
   }
 
-  /** Tries another endpoint, because this connection's node is not serving requests. */
+  /** Looks for another node, because this connection's node is not serving requests. */
   failOver(connection: Connection): void {
-    if (this.#main !== connection || this.#candidate !== undefined || this.#closed) return;
-    const leaderlessMs = this.#options.environment.now() - this.#leaderlessSince;
-    if (leaderlessMs >= LEADERLESS_MS) this.#markClusterLost(true);
     const { endpoints, environment } = this.#options;
-    // Rediscover: a leaderless node may have been removed long ago, and know no current member.
-    if (leaderlessMs >= LEADERLESS_MS) void endpoints.rediscover();
-    const isNarrow =
-      !this.#isUnbound && leaderlessMs < LEADERLESS_MS && endpoints.preferred.length > 1;
-    const known = isNarrow ? endpoints.preferred : endpoints.all;
-    const others = known.filter((address) => address !== connection.address);
-    const next = others[Math.floor(environment.random() * others.length)];
-    if (next !== undefined) this.#connectTo(next);
+    if (this.#main !== connection || this.#candidate !== undefined || !this.#mayMove) return;
+    if (environment.now() - this.#leaderlessSince >= LEADERLESS_MS) {
+      this.#markClusterLost(true);
+      // A leaderless node may have been removed long ago, and know no current member.
+      void endpoints.rediscover();
+    }
+    if (this.#search.type === 'idle' && environment.now() < this.#search.notBeforeMs) return;
+    this.#searchAt(endpoints.alternativesTo(connection.address, this.#search.failures));
+  }
+
+  #searchAt([address, ...left]: readonly string[]): void {
+    const { failures } = this.#search;
+    if (address === undefined) {
+      const notBeforeMs = this.#options.environment.now() + SEARCH_AGAIN_MS;
+      this.#search = { type: 'idle', failures: failures + 1, notBeforeMs };
+      return;
+    }
+    this.#search = { type: 'dialing', failures, left };
+    this.#connectTo(address);
+  }
+
+  /** False for an embedded node's registry, whose only endpoint is always that node. */
+  get #mayMove(): boolean {
+    return this.#options.followLeader || this.#options.endpoints.hasSeveral;
   }
 
   get #isUnbound(): boolean {
@@ -222,7 +257,8 @@ export class Connector {
     const { all, discoveryFault } = this.#options.endpoints;
     const reasons = [...new Set([...all, ...this.#rejections.keys()])].map((address) => {
       const rejection = this.#rejections.get(address);
-      return `${address}: ${rejection?.reason ?? 'no response yet'}`;
+      const step = this.#candidate?.address === address ? this.#candidate.slowStep() : '';
+      return `${address}: ${rejection?.reason ?? `no response yet${step}`}`;
     });
     if (discoveryFault !== undefined) reasons.push(`discover: ${discoveryFault}`);
     return reasons.join('; ');
@@ -270,15 +306,13 @@ export class Connector {
   }
 
   #newRound(): string[] {
-    const { endpoints, environment } = this.#options;
-    const { preferred, all } = endpoints;
-    const others = endpoints.fallbacks(this.#failedRounds);
-    const start = Math.floor(environment.random() * preferred.length);
-    const round = [...preferred.slice(start), ...preferred.slice(0, start), ...others];
+    const { endpoints, followLeader } = this.#options;
+    const { shuffled, all } = endpoints;
+    const round = [...shuffled, ...endpoints.fallbacks(this.#failedRounds)];
     for (const address of this.#rejections.keys()) {
       if (!all.includes(address)) this.#rejections.delete(address);
     }
-    const leader = this.#options.followLeader ? this.#leader : '';
+    const leader = followLeader && !endpoints.mayBeHidden(this.#leader) ? this.#leader : '';
     const first = leader === '' ? [] : [leader];
     const order = [...first, ...round.filter((address) => address !== leader)];
     const avoided = order.filter((address) => this.#isAvoided(address));
@@ -312,10 +346,11 @@ export class Connector {
 
   #connectTo(address: string): void {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
-    // The handshake timeout grows with failed rounds, but only while there is no main connection.
-    // Otherwise a hanging attempt would block later attempts for too long.
-    const rounds = this.#main === undefined ? this.#failedRounds : 0;
-    const timeouts = { firstMs: connectTimeoutMs, maxMs: MAX_TIMEOUT_FACTOR * connectTimeoutMs };
+    // The handshake timeout grows only once all addresses have failed. Otherwise a hanging attempt
+    // would block later attempts for too long.
+    const rounds = this.#main === undefined ? this.#failedRounds : this.#search.failures;
+    const firstMs = Math.max(connectTimeoutMs, 2 * (this.#main?.handshakeMs ?? 0));
+    const timeouts = { firstMs, maxMs: MAX_TIMEOUT_FACTOR * connectTimeoutMs };
     const connection = new Connection({
       address,
       open,
@@ -335,6 +370,7 @@ export class Connector {
       if (this.#options.pin?.follow(connection.clusterId) === true) this.#moveTo(connection);
       // `#moveTo` ends all sessions, and one of their abort listeners may have closed the client.
       if (!connection.isOpen) return;
+      if (this.#isSameNode(connection)) return connection.close('it leads to the same node');
       if (this.#candidate === connection) this.#candidate = undefined;
       this.#rejections.delete(connection.address);
       this.#adopt(connection);
@@ -352,6 +388,14 @@ export class Connector {
     slow: (connection) => this.#options.events.slow(connection),
     silent: (connection) => this.#silent(connection),
   };
+
+  /** Whether a search has reached the node that it wants to leave, under any address. */
+  #isSameNode({ nodeId, clusterId }: Connection): boolean {
+    const main = this.#main;
+    return (
+      this.#search.type === 'dialing' && main?.nodeId === nodeId && main.clusterId === clusterId
+    );
+  }
 
   /**
    * Switches to a restored cluster. Closes all connections to the former cluster before anything
@@ -381,6 +425,7 @@ export class Connector {
   #adopt(connection: Connection): void {
     const before = this.#main;
     this.#main = connection;
+    this.#search = NO_SEARCH;
     this.#mainSince = this.#options.environment.now();
     connection.revive();
     this.#options.events.ready(connection);
@@ -394,7 +439,9 @@ export class Connector {
     if (!wasMain && this.#candidate !== connection) return;
     const { environment, endpoints } = this.#options;
     if (wasMain) this.#main = undefined;
-    else this.#candidate = undefined;
+    // A search may be waiting for a frozen node, which must not hold the next round up.
+    if (!wasMain || this.#search.type === 'dialing') this.#candidate = undefined;
+    if (wasMain) this.#search = NO_SEARCH;
     if (wasMain && environment.now() - this.#mainSince >= MIN_UPTIME_MS) {
       this.#round = undefined;
       this.#failedRounds = 0;
@@ -410,7 +457,7 @@ export class Connector {
       }
       this.#avoidUntil.set(connection.address, environment.now() + LEADER_RETRY_MS);
     }
-    if (this.#closed || this.#main !== undefined) return;
-    this.#connectNext();
+    if (this.#main === undefined) this.#connectNext();
+    else if (this.#search.type === 'dialing') this.#searchAt(this.#search.left);
   }
 }

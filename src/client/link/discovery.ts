@@ -2,6 +2,7 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { HoldfastError, oneLine } from '../../base/index.ts';
 import { formatAddress, hostOf, parseAddress, resolverAt, useDnsServer } from '../../wire/index.ts';
+import { isUnknownName, systemLookups } from '../../wire/index.ts';
 import type { Discover } from '../api/connect.ts';
 
 export type Discovery = () => Promise<readonly string[]>;
@@ -11,7 +12,6 @@ const DNS_NAME = /^(dns|srv):(?:\/\/([^/]*)\/)?(.+)$/;
 /** `local:FIRST-LAST`, and optionally `?expect=COUNT`. */
 const LOCAL_PORTS = /^local:(\d{1,5})-(\d{1,5})(?:\?expect=(\d{1,3}))?$/;
 const MAX_LOCAL_PORTS = 100;
-const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
 const RULE =
   "discover must be 'dns:NAME:PORT', 'srv:NAME', 'local:FIRST-LAST', a list of host:port, or a " +
   'function';
@@ -56,6 +56,12 @@ export function discoveryOf(discover: Discover): Discovery {
   if (name === undefined || (hostOf(name) === undefined) === (scheme === 'dns')) {
     throw invalid(`${RULE}; not '${oneLine(discover, 100)}'`);
   }
+  const query = dnsQuery(scheme, server, name);
+  // No last good result stands in here: a bootstrap or a recovery relies on a current list.
+  return server ? query : () => systemLookups.run(discover, query);
+}
+
+function dnsQuery(scheme: string | undefined, server: string | undefined, name: string): Discovery {
   const resolver = server ? checkedResolver(server) : undefined;
   if (scheme === 'srv') {
     if (server) useDnsServer(server);
@@ -104,7 +110,7 @@ async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
   try {
     return await records;
   } catch (error) {
-    if (NO_RECORDS.has((error as NodeJS.ErrnoException).code)) return [];
+    if (isUnknownName(error)) return [];
     throw error;
   }
 }

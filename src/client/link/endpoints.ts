@@ -5,6 +5,8 @@ import type { Discovery } from './discovery.ts';
 const DISCOVER_AGAIN_MS = 1_000;
 /** How long an unfinished discovery blocks the next one, so that hanging calls do not pile up. */
 const DISCOVERY_TIMEOUT_MS = 10_000;
+/** A load balancer may choose the same node again, so a search dials its address this often. */
+const REDIALS = 3;
 
 /**
  * The addresses at which a client may find its cluster: the configured ones, the discovered ones,
@@ -73,8 +75,27 @@ export class Endpoints {
     return [...new Set([...this.#given, ...this.all])];
   }
 
-  mayHaveOtherThan(address: string): boolean {
-    return this.#discovery !== undefined || this.all.some((other) => other !== address);
+  /** The preferred addresses, beginning with a random one, so that clients spread over them. */
+  get shuffled(): readonly string[] {
+    const { preferred } = this;
+    const start = Math.floor(this.#environment.random() * preferred.length);
+    return [...preferred.slice(start), ...preferred.slice(0, start)];
+  }
+
+  /**
+   * Returns the addresses at which to look for another node than the one reached at `address`.
+   * That address is among them, since it may lead to several nodes.
+   */
+  alternativesTo(address: string, round: number): string[] {
+    const isOther = (one: string): boolean => one !== address;
+    const isShared = this.#members.length !== 1 && !this.#members.includes(address);
+    const again = Array<string>(isShared ? REDIALS : 1).fill(address);
+    return [...this.shuffled.filter(isOther), ...again, ...this.fallbacks(round).filter(isOther)];
+  }
+
+  /** Whether this is a member's own address, although the client has only used others so far. */
+  mayBeHidden(address: string): boolean {
+    return !this.#reachesMembers && this.#others.includes(address);
   }
 
   /** Whether a call that gets no response could be sent to another node. */

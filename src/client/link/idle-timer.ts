@@ -13,7 +13,7 @@ export interface IdleTimerHooks {
   silent(): void;
   /** Called when bytes have arrived for `silenceMs` without completing a response. */
   slow(): void;
-  /** Called when nothing has arrived for twice `silenceMs`: the connection counts as dead. */
+  /** Called when nothing has arrived for `deadMs`: the connection counts as dead. */
   dead(): void;
 }
 
@@ -22,6 +22,8 @@ export interface IdleTimerHooks {
  * node is pinged after 250 ms without data, counts as silent after 500 ms, and as dead after 2 s.
  */
 export class IdleTimer {
+  /** The silence after which the connection counts as dead. */
+  deadMs: number;
   readonly #silenceMs: number;
   readonly #environment: ClientEnvironment;
   readonly #events: IdleTimerHooks;
@@ -34,6 +36,7 @@ export class IdleTimer {
   /** @param silenceMs 0 turns all checks off */
   constructor(silenceMs: number, environment: ClientEnvironment, events: IdleTimerHooks) {
     this.#silenceMs = silenceMs;
+    this.deadMs = 2 * silenceMs;
     this.#environment = environment;
     this.#events = events;
   }
@@ -90,7 +93,7 @@ export class IdleTimer {
     if (lateMs > this.#silenceMs / 2) return;
     this.#silentChecks++;
     if (this.#silentChecks === 1) this.#events.ping();
-    else if (this.#silentChecks < 2 * CHECKS) this.#events.silent();
+    else if (this.#silentChecks * this.#silenceMs < CHECKS * this.deadMs) this.#events.silent();
     else this.#events.dead();
   }
 }

@@ -156,6 +156,8 @@ export interface EndpointEvents extends ChannelEvents {
    * respond.
    */
   reached?(): void;
+  /** Receives a function that names the pending step of the connection: see `slowStep`. */
+  dialing?(slowStep: () => string): void;
   /** Called when part of a long response has arrived. */
   arriving?(): void;
   /**

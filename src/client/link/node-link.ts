@@ -126,7 +126,7 @@ export class NodeLink {
     rejected: () => undefined,
     onNoResponse: () => undefined,
     expired: (call) => {
-      const within = `${Math.ceil(call.call.timeoutMs)} ms`;
+      const within = `${Math.ceil(call.call.timeoutMs)} ms${this.#connection.slowStep()}`;
       call.fail(new HoldfastError('timeout', `no response within ${within}`));
     },
     settled: (call) => {

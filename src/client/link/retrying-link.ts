@@ -7,10 +7,12 @@ import {
   type Backoff,
   type ErrorCode,
 } from '../../base/index.ts';
+import { SLOW_LOOKUP } from '../../wire/index.ts';
 import { observed } from './call-events.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
 import { Connector } from './connector.ts';
+import { Detour, type OtherNodes } from './detour.ts';
 import { Endpoints } from './endpoints.ts';
 import { WriteBatcher, mayBeBatched } from './write-batcher.ts';
 import { NodeLink } from './node-link.ts';
@@ -41,6 +43,8 @@ export interface RetryingLinkOptions {
    * as an embedded node does.
    */
   readonly followLeader: boolean;
+  /** For an embedded node: the nodes to use while it is cut off from the leader. */
+  readonly others?: OtherNodes | undefined;
   /** Maximum number of calls in progress. Further calls are rejected with `overloaded`. */
   readonly maxInFlight: number;
   readonly connectTimeoutMs: number;
@@ -75,6 +79,7 @@ export class RetryingLink implements Link {
   readonly #options: RetryingLinkOptions;
   readonly #endpoints: Endpoints;
   readonly #connector: Connector;
+  readonly #detour: Detour | undefined;
   /**
    * A second connection to a node, for session renewals that would queue behind a large value on
    * the main connection.
@@ -103,6 +108,7 @@ export class RetryingLink implements Link {
       endpoints: this.#endpoints,
       events: {
         ready: (connection) => this.#ready(connection),
+        leaderless: (connection) => this.#detour?.suspect(connection),
         unreachable: () => this.#unreachable(),
         arrival: () => this.#check(),
         slow: (connection) => this.#divertRenewals(connection),
@@ -110,6 +116,18 @@ export class RetryingLink implements Link {
         restored: (clusterId) => this.#restored(clusterId),
       },
     });
+    this.#detour =
+      options.others &&
+      new Detour({
+        ...options,
+        ...options.others,
+        home: () => this.#connector.current,
+        arrival: () => this.#check(),
+        moved: (from) => {
+          if (from !== undefined) this.#moveCallsFrom(from);
+          this.#moveWatches();
+        },
+      });
   }
 
   get nodeId(): string {
@@ -122,7 +140,8 @@ export class RetryingLink implements Link {
 
   /** The highest reported level, which also holds between connections and on a node that lags. */
   get level(): number {
-    return Math.max(this.#connector.level, this.#connector.current?.level ?? 0);
+    const { level, current } = this.#connector;
+    return Math.max(level, current?.level ?? 0, this.#detour?.connection?.level ?? 0);
   }
 
   get localAddress(): string | undefined {
@@ -198,6 +217,7 @@ export class RetryingLink implements Link {
     for (const call of this.#deadlines.all()) call.fail(error);
     this.#deadlines.disarm();
     for (const watch of this.#watches) watch.end(error);
+    this.#detour?.close();
     this.#connector.close();
     this.#renewalLink?.close();
   }
@@ -225,7 +245,8 @@ export class RetryingLink implements Link {
   }
 
   #dispatch(call: PendingCall): void {
-    const main = this.#connector.main();
+    const away = this.#detour?.connection;
+    const main = away === undefined || isLocal(call.call.request) ? this.#connector.main() : away;
     if (main === undefined) this.#waiting.add(call);
     else main.send(call);
   }
@@ -270,7 +291,7 @@ export class RetryingLink implements Link {
 
   #attachWatch(watch: ResumableWatch): void {
     if (this.#closed || watch.isAttached || !watch.isWanted) return;
-    this.#connector.main()?.send(watch);
+    (this.#detour?.connection ?? this.#connector.main())?.send(watch);
   }
 
   #ready(connection: Connection): void {
@@ -280,9 +301,14 @@ export class RetryingLink implements Link {
       if (connection.isOpen) connection.send(call);
       else this.#waiting.add(call);
     }
+    this.#moveWatches();
+  }
+
+  /** Moves watches off older connections: on a partitioned node they would get no more events. */
+  #moveWatches(): void {
     for (const watch of this.#watches) {
-      // Move watches off older connections: on a partitioned node they would get no more events.
-      if (watch.isWanted && connection.isOpen) watch.leave(connection);
+      const connection = this.#detour?.connection ?? this.#connector.current;
+      if (watch.isWanted && connection?.isOpen === true) watch.leave(connection);
       this.#attachWatch(watch);
     }
   }
@@ -350,14 +376,17 @@ export class RetryingLink implements Link {
    * node may be partitioned, or its clock may be so slow that its responses come late.
    */
   #countFailure(connection: Connection): void {
+    this.#detour?.suspect(connection);
     if (connection.countRejection() < REJECTIONS_BEFORE_MOVING) return;
     this.#connector.failOver(connection);
   }
 
   #attemptTimeoutMs(call: PendingCall): number {
     const leftMs = call.deadlineMs - this.#options.environment.now();
-    const elsewhere =
-      this.#endpoints.hasSeveral && call.call.repeatable && !isLong(call.call.request);
+    const { request, repeatable } = call.call;
+    // A renewal must fail early enough for a detour to save its session.
+    const mayMove = this.#detour ? request.type === 'leaderQuery' : this.#endpoints.hasSeveral;
+    const elsewhere = mayMove && repeatable && !isLong(request);
     const share = leftMs * ATTEMPT_SHARE;
     const ms = elsewhere ? Math.min(share, Math.max(MIN_ATTEMPT_MS, leftMs / 3)) : share;
     return Math.max(1, Math.floor(ms));
@@ -421,6 +450,7 @@ const REMEDIES = [
   ['the password callback', 'correct the function that is given as `password`'],
   ["the node's worker thread has exited", 'start the node again'],
   ['the discover function', 'correct that function'],
+  [SLOW_LOOKUP, 'check the name servers, or raise `requestTimeout`'],
   ['discover: ', 'check `discover`, and that the nodes run'],
 ] as const;
 
@@ -430,6 +460,11 @@ const REMEDIES = [
  */
 function isLong(request: LinkCall['request']): boolean {
   return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
+}
+
+/** Whether a node responds to this request from its own state, without the leader. */
+function isLocal(request: LinkCall['request']): boolean {
+  return request.type === 'query' && request.consistency === 'local';
 }
 
 /** Returns the error code for a call that reached its deadline, given its last rejection. */

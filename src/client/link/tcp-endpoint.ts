@@ -31,7 +31,10 @@ import {
   openSocket,
   otherVersion,
   parseAddress,
+  prefetchHosts,
   PROTOCOL_VERSION,
+  randomAttempt,
+  slowStep,
   receiveFrames,
   WireError,
   failureText,
@@ -72,11 +75,17 @@ const ENDED_EARLY = 'disconnected before secure TLS connection';
 
 /** Opens endpoints given as `host:port`. */
 export function tcpEndpoints(options: TcpEndpointOptions): OpenEndpoint {
-  return (address, events) => new TcpEndpoint(address, events, options);
+  let dials = 0;
+  return (address, events) => {
+    // The addresses of a name may be different nodes, so later dials must not all take the first.
+    const attempt = dials++ === 0 ? 0 : randomAttempt(options.environment);
+    return new TcpEndpoint(address, events, options, attempt);
+  };
 }
 
 class TcpEndpoint implements Channel {
   readonly #address: string;
+  readonly #attempt: number;
   readonly #events: EndpointEvents;
   readonly #options: TcpEndpointOptions;
   /** The current socket; undefined if the address was invalid, and the endpoint is then closed. */
@@ -89,8 +98,14 @@ class TcpEndpoint implements Channel {
   #hasRequestedData = false;
   #closed = false;
 
-  constructor(address: string, events: EndpointEvents, options: TcpEndpointOptions) {
+  constructor(
+    address: string,
+    events: EndpointEvents,
+    options: TcpEndpointOptions,
+    attempt: number,
+  ) {
     this.#address = address;
+    this.#attempt = attempt;
     this.#events = events;
     this.#options = options;
     this.#socket = this.#dial(PROTOCOL_VERSION);
@@ -104,12 +119,13 @@ class TcpEndpoint implements Channel {
     const { tls } = this.#options;
     let socket: Socket;
     try {
-      socket = open(parseAddress(this.#address), tls);
+      socket = open(parseAddress(this.#address), tls, this.#attempt);
     } catch (error) {
       // The address may be malformed: it can come from a node's redirect instead of the options.
       this.#end(error instanceof Error ? error.message : String(error));
       return undefined;
     }
+    this.#events.dialing?.(() => slowStep(socket));
     const failed = (error: Error): void => this.#connectFailed(socket, error);
     // An error event without a listener would end the process.
     socket.on('error', () => undefined);
@@ -228,6 +244,7 @@ class TcpEndpoint implements Channel {
     this.#frames = new FrameWriter(socket, { maxFrameBytes });
     this.#events.opened(welcome.nodeId, localAddressOf(socket), welcome.clusterId);
     const { leaderAddress: address, level, members } = welcome;
+    prefetchHosts(members ?? []);
     const notice = { type: 'leader', id: 0, address, ...(members && { members }) } as const;
     this.#events.response(level === undefined ? notice : { ...notice, level });
     receiveFrames(socket, decoder, {
@@ -245,6 +262,7 @@ class TcpEndpoint implements Channel {
       throw new WireError('unexpected-frame', `unexpected frame of kind ${frame.kind}; ${remedy}`);
     }
     const response = decodeResponse(frame.head);
+    if (response.type === 'leader') prefetchHosts(response.members ?? []);
     if (this.#unbound !== undefined) this.#bindBy(response, this.#unbound);
     if (!this.#closed) this.#events.response(response);
   }
@@ -273,10 +291,10 @@ class TcpEndpoint implements Channel {
   }
 }
 
-function open(target: HostAndPort, tls: ClientTls | undefined): Socket {
+function open(target: HostAndPort, tls: ClientTls | undefined, attempt: number): Socket {
   // An IP address is not allowed as a server name.
   const hostName = isIP(target.host) === 0 ? target.host : undefined;
-  return openSocket(target, tls, tls?.serverName ?? hostName);
+  return openSocket(target, tls, tls?.serverName ?? hostName, attempt);
 }
 
 /** Returns the socket's local `host:port`; undefined when the socket has just been closed. */

@@ -66,7 +66,7 @@ export class ReplicaProcess {
     const { clusterName, listen, serviceLimits } = this.resolved;
     const { maxFrameBytes } = serviceLimits;
     const streams = { clusterName, tls: listeners.tls, environment };
-    this.#offers = new OfferClient(streams);
+    this.#offers = new OfferClient(streams, this.resolved.settings.electionTimeoutMs);
     this.#port = new ReplicaPort({
       ...streams,
       ...listen,

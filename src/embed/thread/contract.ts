@@ -1,6 +1,7 @@
 /** The RPC interfaces between the program's thread and the node's thread. */
 import type { MessagePort } from 'node:worker_threads';
 import { type StopPlan } from '../../base/index.ts';
+import type { Peers } from '../../client/embedded.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../../node/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
@@ -82,6 +83,7 @@ export interface NodeReads {
   logLevel(): LogLevel;
   certificateExpiresAt(): number | undefined;
   nodeKeys(): LoginKeys | undefined;
+  peers(): Peers | undefined;
   setLogLevel(level: LogLevel): void;
   renewCertificates(tls: CertificateTexts): void;
 }

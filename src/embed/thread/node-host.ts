@@ -30,6 +30,7 @@ export type HostOptions = Pick<
 export interface ServedNode {
   readonly node: HoldfastNode & Stoppable;
   readonly server?: RunningServer;
+  readonly peers?: NodeReads['peers'];
   readonly handOverMs?: number;
 }
 
@@ -146,13 +147,14 @@ export class NodeHost implements NodeCalls {
   }
 }
 
-function readsOf({ node, server }: ServedNode): NodeReads {
+function readsOf({ node, server, peers }: ServedNode): NodeReads {
   return {
     status: () => node.status(),
     metrics: () => node.metrics(),
     logLevel: () => node.logLevel,
     certificateExpiresAt: () => node.certificateExpiresAt,
     nodeKeys: () => server?.service.nodeKeys,
+    peers: () => peers?.(),
     setLogLevel: (level) => void (node.logLevel = level),
     renewCertificates: (tls) => node.renewCertificates(tls),
   };

@@ -1,6 +1,6 @@
 /** The calls of a node that runs in a Worker, on the program's thread. */
 import { HoldfastError, workerLimitMs, type StopPlan } from '../../base/index.ts';
-import { embeddedRegistry, type EmbeddedParts } from '../../client/embedded.ts';
+import { embeddedRegistry, othersOverTcp, type EmbeddedParts } from '../../client/embedded.ts';
 import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../../node/index.ts';
@@ -69,7 +69,7 @@ export class ThreadNode extends ClientNode {
     if (handOverMs === undefined) {
       // A node with fixed peers gets an in-process client, which has all permissions regardless of
       // certificates, just as without a Worker.
-      const parts = embeddedRegistry({
+      const options = {
         openChannel: channelsOverPorts(environment.openPorts, (port) =>
           link.calls.notify('openChannel', port),
         ),
@@ -79,8 +79,9 @@ export class ThreadNode extends ClientNode {
         clusterName,
         settings,
         tls,
-      });
-      this.client = this.#clientOf(parts);
+      };
+      const others = othersOverTcp(options, () => link.read('peers'));
+      this.client = this.#clientOf(embeddedRegistry({ ...options, others }));
     } else {
       const { clusterId } = started.status;
       this.connect(() => this.members(), { clusterName, clusterId, tls, registry: settings });

@@ -15,6 +15,7 @@ import {
   renewable,
   ruleOf,
   TcpTransport,
+  tcpLimitsOf,
   type RenewableTls,
   type TcpTransportOptions,
   type HttpHandler,
@@ -164,9 +165,10 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
 }
 
 function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): ConnectionTracker {
-  const { serviceLimits } = resolved;
+  const { serviceLimits, settings } = resolved;
   const tracker =
-    hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
+    hooks.connections ??
+    trackConnections(environment.log.bind(environment), serviceLimits, settings);
   tracker.onUntrusted = (socket) => {
     const [name = ''] = certificateNames(socket.getPeerX509Certificate()!);
     const attempt = { method: 'certificate', name: oneLine(name) } as const;
@@ -184,6 +186,7 @@ function transportOf(
     ...resolved.listen,
     environment,
     routes: resolved.routes,
+    limits: tcpLimitsOf(resolved.settings),
     ...port,
     onClient: (connection) => service().serveClient(connection),
     onHttp: hooks.onHttp,

@@ -1,5 +1,6 @@
+import { handshakeTimeoutOf } from '../../base/index.ts';
 import { ConnectionTracker } from '../../connections/index.ts';
-import type { Environment } from '../../node/index.ts';
+import type { Environment, NodeSettings } from '../../node/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 import { connectionsHeapBytes } from './state-budget.ts';
 
@@ -7,6 +8,9 @@ import { connectionsHeapBytes } from './state-budget.ts';
 export function trackConnections(
   log: Environment['log'],
   limits: ServiceLimits,
+  { electionTimeoutMs = 0 }: Partial<NodeSettings> = {},
 ): ConnectionTracker {
-  return new ConnectionTracker(log, { ...limits, maxHeapBytes: connectionsHeapBytes() });
+  const handshakeTimeoutMs = handshakeTimeoutOf(electionTimeoutMs);
+  const maxHeapBytes = connectionsHeapBytes();
+  return new ConnectionTracker(log, { ...limits, handshakeTimeoutMs, maxHeapBytes });
 }

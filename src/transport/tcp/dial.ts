@@ -1,16 +1,28 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { HoldfastError, messageOf } from '../../base/index.ts';
-import { openSocket, parseAddress, trustOf, whenTrustEnds } from '../../wire/index.ts';
+import { HoldfastError, messageOf, type GrowingTimeouts } from '../../base/index.ts';
+import { openSocket, parseAddress, slowStep, trustOf, whenTrustEnds } from '../../wire/index.ts';
+import type { TransportEnvironment } from '../environment.ts';
 import type { TlsOptions } from './options.ts';
 
 /**
  * Starts to connect; calls `connected` once the socket can be used. Throws `HoldfastError` for an
  * address that cannot be dialed: peers announce their own address, and it may be malformed.
+ * @param attempt see `openSocket`
  */
-export function dial(address: string, tls: TlsOptions | undefined, connected: () => void): Socket {
+export function dial(
+  address: string,
+  tls: TlsOptions | undefined,
+  connected: () => void,
+  attempt: number = 0,
+): Socket {
   try {
-    return connect(address, tls, connected);
+    const socket = openSocket(parseAddress(address), tls, tls?.serverName, attempt) as TLSSocket;
+    if (tls === undefined) return socket.once('connect', connected);
+    return socket.once('secureConnect', () => {
+      whenTrustEnds(socket, trustOf(socket, tls), tls, (why) => socket.destroy(new Error(why)));
+      connected();
+    });
   } catch (error) {
     if (error instanceof HoldfastError) throw error;
     const reason = messageOf(error);
@@ -18,12 +30,39 @@ export function dial(address: string, tls: TlsOptions | undefined, connected: ()
   }
 }
 
-function connect(address: string, tls: TlsOptions | undefined, connected: () => void): Socket {
-  const target = parseAddress(address);
-  if (tls === undefined) return openSocket(target, undefined).once('connect', connected);
-  const socket = openSocket(target, tls, tls.serverName) as TLSSocket;
-  return socket.once('secureConnect', () => {
-    whenTrustEnds(socket, trustOf(socket, tls), tls, (why) => socket.destroy(new Error(why)));
-    connected();
-  });
+export interface DialLimits {
+  readonly address: string;
+  /** It does not grow: after a partition, a new attempt connects sooner than TCP's own retries. */
+  readonly connectTimeoutMs: number;
+  /** These apply instead once TCP has connected. */
+  readonly handshakes: GrowingTimeouts;
+  readonly environment: TransportEnvironment;
+}
+
+/** Calls `expired` if a socket of `dial` takes too long. Returns a function that cancels that. */
+export function limitDial(
+  socket: Socket,
+  { address, connectTimeoutMs, handshakes, environment }: DialLimits,
+  expired: (reason: string) => void,
+): () => void {
+  let cancel: () => void;
+  const wait = (ms: number, sinceMs: number): void => {
+    cancel = environment.setTimer(ms, () => {
+      const nowMs = environment.now();
+      // Timers run before I/O, so a stalled process has not yet seen that TCP has connected.
+      if (socket.connecting && nowMs - sinceMs > 1.25 * ms) return wait(ms, nowMs);
+      if (!socket.connecting) handshakes.took(address, ms);
+      expired(`no connection within ${ms} ms${slowStep(socket)}`);
+    });
+  };
+  const connected = (): void => {
+    cancel();
+    wait(handshakes.ms(address), environment.now());
+  };
+  wait(connectTimeoutMs, environment.now());
+  socket.prependOnceListener('connect', connected);
+  return () => {
+    socket.off('connect', connected);
+    cancel();
+  };
 }

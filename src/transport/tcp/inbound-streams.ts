@@ -122,8 +122,9 @@ export class InboundStreams {
    * one, unless the old process still responds to a probe and `staysConnected` prefers it.
    */
   #compare(introduction: Introduction, peer: PeerIdentity, present: InboundStream): void {
-    const { handlers } = this.#options;
-    present.livenessCheck.ask((liveness) => {
+    const { handlers, limits } = this.#options;
+    // The probe must end before the new connection's handshake times out.
+    present.livenessCheck.ask(limits.handshakeTimeoutMs / 2, (liveness) => {
       if (introduction.socket.destroyed) return;
       if (liveness !== undefined) {
         const asked = { ...present.peer, start: { ...present.peer.start!, ...liveness } };

@@ -3,9 +3,6 @@ import { encodeFrame, FrameKind } from '../../wire/index.ts';
 import type { StartIdentity } from '../contract.ts';
 import { readPosition, writePosition } from '../identity-codec.ts';
 
-/** The timeout of a liveness probe. A running process responds sooner, unless it is stalled. */
-const RESPONSE_MS = 1_000;
-
 /** The uptime and store position of the process at the other end. */
 export type Liveness = Pick<StartIdentity, 'uptimeMs' | 'position'>;
 
@@ -35,9 +32,10 @@ export class LivenessCheck {
     this.#setTimer = setTimer;
   }
 
-  ask(done: Done): void {
+  /** A running process responds within `timeoutMs`, unless it is stalled. */
+  ask(timeoutMs: number, done: Done): void {
     const number = ++this.#asked;
-    const cancelTimer = this.#setTimer(RESPONSE_MS, () => this.#end(number, undefined));
+    const cancelTimer = this.#setTimer(timeoutMs, () => this.#end(number, undefined));
     this.#probes.set(number, { done, cancelTimer });
     this.#write(encodeFrame(FrameKind.ping, new ByteWriter().varint(number).finish()));
   }

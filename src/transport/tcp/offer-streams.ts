@@ -3,15 +3,17 @@
  * cluster's name. After it, the dialer sends one offer per frame, and gets one response to each.
  */
 import type { Socket } from 'node:net';
-import { messageOf, oneLine } from '../../base/index.ts';
+import { GrowingTimeouts, handshakeTimeoutOf, messageOf, oneLine } from '../../base/index.ts';
 import { connectionOf } from '../../connections/index.ts';
 import {
   acceptHello,
   encodeFrame,
   failureText,
   FIRST_FREE_KIND,
+  isStaleAddress,
   offerHello,
   PROTOCOL_VERSION,
+  randomAttempt,
   receiveFrames,
   showsSameNames,
   type Rejection,
@@ -19,7 +21,7 @@ import {
 import type { TransportEnvironment } from '../environment.ts';
 import { decodeOffer, decodeOfferResponse, encodeOfferMessage } from '../offer-codec.ts';
 import type { Offer, OfferFailure, OfferResponse, OfferResult } from '../offer.ts';
-import { dial } from './dial.ts';
+import { dial, limitDial } from './dial.ts';
 import { rejectInbound, type Introduction } from './inbound-handshake.ts';
 import type { TlsOptions } from './options.ts';
 
@@ -48,6 +50,11 @@ export interface OfferStreamOptions {
   readonly clusterName: string;
   readonly tls: TlsOptions | undefined;
   readonly environment: TransportEnvironment;
+}
+
+interface OutboundOptions extends OfferStreamOptions {
+  readonly handshakes: GrowingTimeouts;
+  readonly responses: GrowingTimeouts;
 }
 
 /** Responds to the offers of other replicas. */
@@ -118,13 +125,25 @@ function frameOf(message: Offer | OfferResponse): Uint8Array {
   return encodeFrame(OFFER_FRAME, encodeOfferMessage(message));
 }
 
+/** Whether no process listens. An outdated or silent address of a name does not prove that. */
+function isPortClosed(address: string, error: NodeJS.ErrnoException): boolean {
+  const all: (typeof error)[] = error instanceof AggregateError ? error.errors : [error];
+  const codes = new Set(all.map(({ code }) => code));
+  const isSilent = codes.has('ETIMEDOUT') || codes.has('EHOSTUNREACH');
+  return codes.has('ECONNREFUSED') && !isSilent && !isStaleAddress(address);
+}
+
 /** Sends offers, over one stream for each address. */
 export class OfferClient {
-  readonly #options: OfferStreamOptions;
+  readonly #options: OutboundOptions;
   readonly #streams = new Map<string, OutboundOffers>();
 
-  constructor(options: OfferStreamOptions) {
-    this.#options = options;
+  constructor(options: OfferStreamOptions, electionTimeoutMs: number = 0) {
+    const atLeast = (...ms: number[]): GrowingTimeouts =>
+      new GrowingTimeouts(Math.max(...ms), options.environment);
+    const handshakes = atLeast(CONNECT_TIMEOUT_MS, handshakeTimeoutOf(electionTimeoutMs));
+    const responses = atLeast(RESPONSE_TIMEOUT_MS, electionTimeoutMs);
+    this.#options = { ...options, handshakes, responses };
   }
 
   /**
@@ -145,25 +164,30 @@ export class OfferClient {
 }
 
 class OutboundOffers {
-  readonly #options: OfferStreamOptions;
+  readonly #address: string;
+  readonly #options: OutboundOptions;
   readonly #onEnd: () => void;
   #socket: Socket | undefined;
   #state: 'opening' | 'open' | 'closed' = 'opening';
   #waiting: { readonly offer: Offer; readonly done: (result: OfferResult) => void } | undefined;
+  #sentAtMs = 0;
   #cancelTimer: () => void = () => undefined;
 
-  constructor(address: string, options: OfferStreamOptions, onEnd: () => void) {
+  constructor(address: string, options: OutboundOptions, onEnd: () => void) {
+    this.#address = address;
     this.#options = options;
     this.#onEnd = onEnd;
     try {
-      const socket = dial(address, options.tls, () => this.#sendHello(socket));
+      const attempt = randomAttempt(options.environment);
+      const socket = dial(address, options.tls, () => this.#sendHello(socket), attempt);
       let isConnected = false;
       socket.once('connect', () => (isConnected = true));
       this.#socket = socket.on('error', (error: NodeJS.ErrnoException) => {
         if (isConnected && this.#state === 'opening') this.end(failureText(error), OTHER_TLS);
-        else this.end(failureText(error), error.code === 'ECONNREFUSED' ? { isVacant: true } : {});
+        else this.end(failureText(error), isPortClosed(address, error) ? { isVacant: true } : {});
       });
-      this.#endAfter(CONNECT_TIMEOUT_MS, `no connection within ${CONNECT_TIMEOUT_MS} ms`);
+      const limits = { ...options, address, connectTimeoutMs: CONNECT_TIMEOUT_MS };
+      this.#cancelTimer = limitDial(socket, limits, (reason) => this.end(reason));
     } catch (error) {
       this.#endAfter(0, messageOf(error));
     }
@@ -184,16 +208,19 @@ class OutboundOffers {
   }
 
   #sendHello(socket: Socket): void {
-    const { clusterName, environment } = this.#options;
+    const { clusterName, environment, handshakes, responses } = this.#options;
+    const timeoutMs = handshakes.ms(this.#address);
+    this.#cancelTimer();
     const payload = Buffer.from(clusterName);
     const hello = { streamKind: 'offer', version: PROTOCOL_VERSION, payload } as const;
     const setTimer = environment.setTimer.bind(environment);
-    offerHello(socket, hello, { timeoutMs: CONNECT_TIMEOUT_MS, setTimer }, (result) => {
+    offerHello(socket, hello, { timeoutMs, setTimer }, (result) => {
       if (result.type === 'refused') {
         return this.end(result.reason, { isRejected: true, ...REJECTIONS[result.code] });
       }
       // A close counts as a rejection: releases before 0.4.0 close a stream of an unknown kind.
       if (result.type === 'failed') {
+        if (result.error.rule === 'handshake-timeout') handshakes.took(this.#address, timeoutMs);
         const isClosed = result.error.rule === 'closed';
         return this.end(result.error.message, isClosed ? { isRejected: true, ...OTHER_TLS } : {});
       }
@@ -202,6 +229,7 @@ class OutboundOffers {
       receiveFrames(socket, result.decoder, {
         frame: ({ head }) => {
           const response = decodeOfferResponse(head);
+          responses.took(this.#address, environment.now() - this.#sentAtMs);
           this.#endAfter(IDLE_MS, 'no longer needed');
           this.#settle(response);
         },
@@ -214,7 +242,14 @@ class OutboundOffers {
   #write(): void {
     if (this.#waiting === undefined) return;
     this.#socket?.write(frameOf(this.#waiting.offer));
-    this.#endAfter(RESPONSE_TIMEOUT_MS, `no response within ${RESPONSE_TIMEOUT_MS} ms`);
+    const { environment, responses } = this.#options;
+    const timeoutMs = responses.ms(this.#address);
+    this.#sentAtMs = environment.now();
+    this.#cancelTimer();
+    this.#cancelTimer = environment.setTimer(timeoutMs, () => {
+      responses.took(this.#address, timeoutMs);
+      this.end(`no response within ${timeoutMs} ms`);
+    });
   }
 
   #settle(result: OfferResult): void {

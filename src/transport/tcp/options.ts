@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { handshakeTimeoutOf } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import type { ClientHello, FrameDecoder } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
@@ -16,6 +17,7 @@ export interface TcpLimits {
   /** `snapshotReady` is true while fewer than this many bytes are queued on the bulk stream. */
   readonly maxSnapshotQueueBytes: number;
   readonly connectTimeoutMs: number;
+  /** For TLS, and again for the hello. It grows after a failure: see `GrowingTimeouts`. */
   readonly handshakeTimeoutMs: number;
   /** The shortest time between two keepalives of one side of a peer's stream. */
   readonly pingIntervalMs: number;
@@ -48,6 +50,14 @@ export const DEFAULT_TCP_LIMITS: TcpLimits = {
   rejectedRetryMs: 1000,
   closeGraceMs: 500,
 };
+
+/** The limits that follow the election timeout, so that no connection gives up before Raft. */
+export function tcpLimitsOf(settings: { readonly electionTimeoutMs: number }): Partial<TcpLimits> {
+  const { missedPings, pingIntervalMs } = DEFAULT_TCP_LIMITS;
+  const handshakeTimeoutMs = handshakeTimeoutOf(settings.electionTimeoutMs);
+  const pings = Math.ceil(handshakeTimeoutMs / pingIntervalMs);
+  return { handshakeTimeoutMs, missedPings: Math.max(missedPings, pings) };
+}
 
 /**
  * The TLS settings, with keys and certificates as PEM texts. They apply to the whole port: peers,

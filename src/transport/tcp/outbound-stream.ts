@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { HoldfastError, jitteredBackoffMs, MalformedBytesError, peerAt } from '../../base/index.ts';
+import { GrowingTimeouts } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import {
   FrameKind,
@@ -18,7 +19,7 @@ import type { TransportEnvironment } from '../environment.ts';
 import { decodeIdentity, encodeIdentity } from '../identity-codec.ts';
 import { encodePeerMessage } from '../message-codec.ts';
 import { LogOnce } from '../log-once.ts';
-import { dial } from './dial.ts';
+import { dial, limitDial } from './dial.ts';
 import { writeResponse } from './liveness-check.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
 import { untilCheck } from './check-time.ts';
@@ -49,6 +50,9 @@ export interface OutboundOptions {
 const HAS_DUPLICATE =
   "another process with a copy of that peer's store is connected: run only one of the two";
 
+/** An unused bulk stream pings after so many intervals at most, whatever the peer's settings. */
+const MAX_SPARE_INTERVALS = 3;
+
 type State =
   | { readonly type: 'stopped' }
   | { readonly type: 'waiting'; readonly cancelTimer: () => void }
@@ -76,9 +80,12 @@ export class OutboundStream {
   readonly #options: OutboundOptions;
   readonly #notice: LogOnce;
   readonly #queue: QueueLimit;
+  readonly #handshakes: GrowingTimeouts;
   #state: State = { type: 'stopped' };
   /** The number of retries since the peer last sent a frame. It determines the backoff. */
   #retries = 0;
+  /** All failed attempts and lost connections. Each moves on to the next address of a name. */
+  #failures = 0;
   /** The keepalive intervals that have ended since the last frame from the peer. */
   #silentIntervals = 0;
   /** Those of them at whose end the peer had a message or a ping to respond to. */
@@ -101,6 +108,7 @@ export class OutboundStream {
     const { handlers } = options;
     this.#options = options;
     this.#notice = new LogOnce((line) => handlers.notice(line));
+    this.#handshakes = new GrowingTimeouts(options.limits.handshakeTimeoutMs, options.environment);
     this.#queue = new QueueLimit(options.maxQueueBytes, () => this.#overflowed());
   }
 
@@ -219,11 +227,12 @@ export class OutboundStream {
     const { environment, limits, address, tls } = this.#options;
     let socket: Socket;
     let offered = false;
+    const connected = (): void => {
+      offered = true;
+      this.#offer(socket, version);
+    };
     try {
-      socket = dial(address, tls, () => {
-        offered = true;
-        this.#offer(socket, version);
-      });
+      socket = dial(address, tls, connected, this.#failures);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
       this.#retryLater(error.message, limits.rejectedRetryMs);
@@ -235,9 +244,8 @@ export class OutboundStream {
       socket.destroy();
       this.#retryLater(reason);
     };
-    const cancelTimer = environment.setTimer(limits.connectTimeoutMs, () => {
-      giveUp(`no connection within ${limits.connectTimeoutMs} ms`);
-    });
+    const handshakes = this.#handshakes;
+    const cancelTimer = limitDial(socket, { ...limits, address, handshakes, environment }, giveUp);
     this.#state = { type: 'dialing', socket, cancelTimer };
     // These listeners stay for the socket's lifetime. That is harmless, since `giveUp` does nothing
     // once the hello was sent.
@@ -257,7 +265,7 @@ export class OutboundStream {
     const state = this.#state;
     if (state.type !== 'dialing' || state.socket !== socket) return;
     state.cancelTimer();
-    const { environment, limits, streamKind, handlers, id } = this.#options;
+    const { environment, address, streamKind, handlers, id } = this.#options;
     this.#isOutdated = false;
     const hello = {
       streamKind,
@@ -265,10 +273,12 @@ export class OutboundStream {
       payload: encodeIdentity(handlers.identity(id), version),
     };
     const handshake = {
-      timeoutMs: limits.handshakeTimeoutMs,
+      timeoutMs: this.#handshakes.ms(address),
       setTimer: environment.setTimer.bind(environment),
     };
     offerHello(socket, hello, handshake, (result) => {
+      if (result.type === 'failed' && result.error.rule === 'handshake-timeout')
+        this.#handshakes.took(address, handshake.timeoutMs);
       if (this.#isDialing(socket)) this.#onResponse(socket, result, version);
     });
   }
@@ -381,8 +391,9 @@ export class OutboundStream {
       this.#closed(state.socket, `no response for ${limit * pingIntervalMs} ms`);
       return;
     }
+    const spareIntervals = Math.min(MAX_SPARE_INTERVALS, Math.floor(missedPings / 2));
     // The peer responds to any bytes, so a stream needs a ping only after a silent interval.
-    const needsPing = this.#silentIntervals++ > (isSpare ? Math.floor(missedPings / 2) : 0);
+    const needsPing = this.#silentIntervals++ > (isSpare ? spareIntervals : 0);
     if (needsPing || this.#isUsed) this.#missedIntervals++;
     if (needsPing) {
       state.writer.begin();
@@ -406,6 +417,7 @@ export class OutboundStream {
 
   #retryLater(reason: string, delayMs: number = this.#nextDelayMs()): void {
     this.#notice.log(`${this.#name()}: ${reason}; this node retries the connection`);
+    this.#failures++;
     const cancelTimer = this.#options.environment.setTimer(delayMs, () => this.#dial());
     this.#state = { type: 'waiting', cancelTimer };
     if (!this.#wasOpen) return;

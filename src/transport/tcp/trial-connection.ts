@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { HoldfastError } from '../../base/index.ts';
 import { offerHello, PROTOCOL_VERSION, type HelloResult, failureText } from '../../wire/index.ts';
+import { slowStep } from '../../wire/index.ts';
 import type { PeerIdentity } from '../contract.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import { encodeIdentity } from '../identity-codec.ts';
@@ -43,8 +44,9 @@ export function tryConnection(trial: Trial): Promise<string | undefined> {
       resolve(reason);
     };
     const failed = (reason: string): void => end(`${peer.id} cannot be reached: ${reason}`);
-    const cancelTimer = environment.setTimer(limits.connectTimeoutMs, () => {
-      failed(`no connection within ${limits.connectTimeoutMs} ms`);
+    const timeoutMs = Math.max(limits.connectTimeoutMs, limits.handshakeTimeoutMs);
+    const cancelTimer = environment.setTimer(timeoutMs, () => {
+      failed(`no connection within ${timeoutMs} ms${slowStep(socket!)}`);
     });
     const connected = (): void => {
       const rejection = verifier.check(peer, socket!);

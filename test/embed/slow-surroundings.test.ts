@@ -1,0 +1,83 @@
+/** Nodes and clients with slow lookups and slow handshakes. */
+import assert from 'node:assert/strict';
+import dns from 'node:dns';
+import { syncBuiltinESMExports } from 'node:module';
+import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { statusOf } from '../../src/client/connect.ts';
+import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { startRelay } from './support/relay.ts';
+
+/** As with a dead first name server. No query leaves this machine. */
+Reflect.set(dns.promises, 'lookup', () => sleep(5_010, [{ address: '127.0.0.1', family: 4 }]));
+syncBuiltinESMExports();
+
+const named = (name: string, address: string) => address.replace('127.0.0.1', `${name}.test`);
+const common = (lines: string[] = []) => ({
+  store: new MemoryLogStore(),
+  log: (_level: string, line: string) => void lines.push(line),
+  signal: AbortSignal.timeout(60_000),
+});
+
+/** Bootstraps two nodes, of which the first dials the second by `route`. Returns their log. */
+async function bootstrap(route: (address: string) => string, settings = {}): Promise<string> {
+  const [a, b] = await freeAddresses(2);
+  const [peers, lines] = [{ a: a!, b: b! }, []];
+  const nodes = await Promise.all([
+    Holdfast.start({ id: 'a', peers, settings, routes: { b: route(b!) }, ...common(lines) }),
+    Holdfast.start({ id: 'b', peers, settings, ...common(lines) }),
+  ]);
+  const stop = () => Promise.all(nodes.map((node) => node.stop()));
+  await nodes[0].registry.put('key', 'value', { timeout: '60s' }).finally(stop);
+  return lines.join('\n');
+}
+
+async function bootstrapWithLateHello(settings = {}): Promise<string> {
+  using relay = await startRelay(() => '');
+  relay.helloDelayMs = 2_700;
+  return await bootstrap((address) => ((relay.target = () => address), relay.address), settings);
+}
+
+describe('slow surroundings', { concurrency: true }, () => {
+  test('[DIAL-4] clients with default options outlast lookups of 5 s', async () => {
+    await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', ...common() });
+    const at = (name: string) => ({ endpoints: [named(name, node.address)] });
+    const hasty = connect({ ...at('hasty'), requestTimeout: 500 });
+    const [[probed]] = await Promise.all([
+      statusOf(at('status')),
+      connect(at('client')).then((client) => client.close()),
+      connect({ discover: `dns:${named('all', node.address)}` }).then((client) => client.close()),
+      assert.rejects(hasty, /hasty\.test.*waiting for the DNS lookup.*check the name servers/),
+    ]);
+    assert.equal(probed!.status?.id, 'a');
+  });
+
+  test('[DIAL-4] a node reaches a peer after a slow lookup, and names that step', async () => {
+    const log = await bootstrap((address) => named('peer', address));
+    assert.match(log, /no connection within 2000 ms \(waiting for the DNS lookup\)/);
+  });
+
+  test('[DIAL-8] a handshake that is too slow for both sides succeeds later', async () => {
+    assert.match(await bootstrapWithLateHello(), /no complete handshake within 2000 ms/);
+  });
+
+  test('[DIAL-7] with a long election timeout it succeeds at once', async () => {
+    const log = await bootstrapWithLateHello({ electionTimeoutMs: 3_000 });
+    assert.doesNotMatch(log, /no complete handshake/);
+  });
+
+  test('[DIAL-8] a replica joins a leader whose responses take more than a second', async () => {
+    const [first, second] = await freeAddresses(2);
+    using relay = await startRelay(() => first!);
+    const listed = [relay.address];
+    const options = { discover: () => listed, create: true, handOver: 0 };
+    const own = { listen: first!, advertise: relay.address };
+    await using leader = await Holdfast.start({ ...options, ...own, ...common() });
+    await leader.registry.put('key', 'value');
+    relay.responseDelayMs = 1_300;
+    listed.push(second!);
+    await using joined = await Holdfast.start({ ...options, listen: second!, ...common() });
+    assert.equal((await joined.registry.get('key', { timeout: '30s' }))?.text(), 'value');
+  });
+});
