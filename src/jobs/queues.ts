@@ -72,7 +72,8 @@ export class Queues {
 
   edit(name: string): Edited {
     let queue = this.#edited.get(name);
-    if (queue === undefined) this.#edited.set(name, (queue = { ...this.state.queues.get(name)! }));
+    if (queue === undefined)
+      this.#edited.set(name, (queue = Object.assign({}, this.state.queues.get(name)!)));
     return queue;
   }
 
@@ -137,7 +138,8 @@ export class Queues {
   /** Begins an attempt in the command's session. */
   claim(job: Job): Job {
     const [at, attempt, token] = [this.call.session, job.attempt + 1, this.nextNumber()];
-    const running = { ...job, lane: Lane.running, at, attempt, token };
+    // V8 spreads a frozen object slowly, here and in `edit`.
+    const running: Job = Object.assign({}, job, { lane: Lane.running, at, attempt, token });
     this.#replace(job, running);
     return running;
   }

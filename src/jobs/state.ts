@@ -142,8 +142,13 @@ export function initialState(): JobsState {
   };
 }
 
+/** A command needs a job's id many times in a row, and V8 hashes each new string again. */
+let last = { queue: '', number: NaN, id: '' };
+
 export function idOf({ queue, number }: Pick<Job, 'queue' | 'number'>): string {
-  return `${queue}:${number}`;
+  if (number !== last.number || queue !== last.queue)
+    last = { queue, number, id: `${queue}:${number}` };
+  return last.id;
 }
 
 export type KeyIndex = 'keys' | 'blockedKeys' | 'endedKeys' | 'ruleKeys';

@@ -76,8 +76,9 @@ export function givenKey(key: SortedKey): SortedKey {
 }
 
 function copyOf(key: readonly StateKey[]): StateKey[] {
-  // Most tuples are pairs, and an array literal copies a pair ten times as fast as `Array.from`.
-  return key.length === 2 ? [key[0]!, key[1]!] : Array.from(key);
+  // Most tuples are pairs or index jobs. A literal copies ten times as fast as `Array.from`.
+  if (key.length === 2) return [key[0]!, key[1]!];
+  return key.length === 4 ? [key[0]!, key[1]!, key[2]!, key[3]!] : Array.from(key);
 }
 
 /** The approximate size of a key in JSON. */

@@ -76,7 +76,7 @@ export class ClientJobs implements Jobs {
     ): Promise<T> => {
       const event: JobAddEvent = { queue: name, traceparent: job.traceparent ?? undefined };
       return traceAdd(event, () => {
-        const command = addCommand(name, { ...job, traceparent: event.traceparent });
+        const command = addCommand(name, job, event.traceparent ?? undefined);
         this.#checkStore(name);
         return withStoredText(
           name,

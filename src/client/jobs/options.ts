@@ -144,10 +144,13 @@ export function checkText(text: unknown, what: string): string {
 }
 
 /** Builds the command for a new job, as yet without its data. */
-export function addCommand(queue: string, options: JobOptions): AddJobCommand | AddKeyedCommand {
+export function addCommand(
+  queue: string,
+  options: JobOptions,
+  traceparent: string | undefined,
+): AddJobCommand | AddKeyedCommand {
   checkKnownOptions('add', options, JOB_NAMES);
   const { key, delay, at, replace = false, cron, timeZone } = options;
-  const traceparent = options.traceparent ?? undefined;
   if (key !== undefined) checkText(key, 'key');
   if (traceparent !== undefined) checkText(traceparent, 'traceparent');
   if (delay !== undefined && at !== undefined) throw invalid('a job takes delay or at, not both');

@@ -31,6 +31,16 @@ export interface RunOwner {
   readonly report: (end: EndedRun | 'overdue') => void;
 }
 
+const READ_SIGNAL = Symbol('reads the signal');
+/** One getter serves all runs: a getter of its own keeps each run alive until a full collection. */
+const SIGNAL: PropertyDescriptor = {
+  get(this: { [READ_SIGNAL](): AbortSignal }): AbortSignal {
+    return this[READ_SIGNAL]();
+  },
+  enumerable: true,
+  configurable: true,
+};
+
 export class Run {
   readonly call: JobRun;
   readonly owner: RunOwner;
@@ -53,18 +63,16 @@ export class Run {
     this.owner = owner;
     this.#claim = claim;
     this.#startedAtMs = owner.environment.now();
-    const signal = (): AbortSignal => this.#signal();
-    this.call = {
+    const call = {
       id,
       token,
       attempt,
       due: new Date(due),
       traceparent: traceparent ?? undefined,
       key: key ?? undefined,
-      get signal(): AbortSignal {
-        return signal();
-      },
     };
+    Object.defineProperty(call, READ_SIGNAL, { value: () => this.#signal() });
+    this.call = Object.defineProperty(call, 'signal', SIGNAL) as JobRun;
   }
 
   get isOverdue(): boolean {

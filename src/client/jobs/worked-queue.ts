@@ -51,7 +51,7 @@ export class WorkedQueue {
     const { name: queue, concurrency, policy } = this.settings;
     if (!this.#isDue) return undefined;
     const count = concurrency - this.runs.size;
-    const ids = Array.from(this.runs).flatMap((run) => (run.isOverdue ? run.call.id : []));
+    const ids = [...this.runs].filter((run) => run.isOverdue).map((run) => run.call.id);
     const overdue = ids.length > 0 ? ids : undefined;
     // A schedule also asks while it is busy, because its dates fire then.
     if (count === 0 && !policy.rule && !overdue) return undefined;

@@ -59,13 +59,15 @@ type Visit = (feature: Feature | undefined, name: string, holder: Record<string,
 /** Visits each field that is set, before its parts. An unknown one has no feature. */
 export function visitJobFields(value: unknown, table: FieldTable, visit: Visit): void {
   if (typeof value !== 'object' || value === null) return;
-  for (const [name, part] of Object.entries(value)) {
+  const holder = value as Record<string, unknown>;
+  for (const name of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+    const part = holder[name];
     if (part === undefined) continue;
     const field = Object.hasOwn(table, name) ? table[name] : undefined;
-    const [feature, parts] = Array.isArray(field) ? field : [field];
-    visit(feature, name, value as Record<string, unknown>);
-    if (parts === undefined) continue;
-    if (!Array.isArray(parts)) visitJobFields(part, parts, visit);
+    visit(typeof field === 'object' ? field[0] : field, String(name), holder);
+    if (typeof field !== 'object') continue;
+    const parts = field[1];
+    if (!Array.isArray(parts)) visitJobFields(part, parts as FieldTable, visit);
     else if (Array.isArray(part)) for (const item of part) visitJobFields(item, parts[0], visit);
   }
 }
