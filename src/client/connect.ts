@@ -110,7 +110,7 @@ const STATUS_TIMEOUT_MS = 2_000;
 const STATUS_SHARE = 0.4;
 /**
  * The first lookups of a process may take this many timeouts, before a call's own begins. Behind a
- * dead name server each takes 5 s, which is the default timeout, and only two run at once.
+ * dead name server each takes 5 s, which is the default timeout.
  */
 const LOOKUP_TIMEOUTS = 2;
 
@@ -214,7 +214,8 @@ function probeAll(
   const anonymous = endpointsOf({ ...settings, login: {} }, undefined, statusTimeoutMs);
   const hasLogin = credentialsOf(settings.login) !== undefined;
   const statusAt = async (endpoint: string): Promise<EndpointStatus> => {
-    await awaitDns(resolved(endpoint), timeoutMs);
+    // Lookups take turns.
+    await awaitDns(resolved(endpoint), timeoutMs * Math.ceil(endpoints.length / LOOKUP_TIMEOUTS));
     const first = await probe(endpoint, anonymous, systemClientEnvironment, statusTimeoutMs);
     if (!hasLogin || first.status === undefined) return first;
     const { status, error = '' } = await probe(

@@ -21,6 +21,13 @@ export const SETTLE_MS = 3_000;
  * The age from which a replica's response is stale: the replica may have joined a cluster since.
  */
 const FRESH_MS = 2_500;
+/** Twice the age of a response must stay below the time that binds a replica in `Abstention`. */
+const MAX_SLACK_MS = 4_000;
+
+/** What a bootstrap adds to both times, where a long election timeout expects slow replicas. */
+export function slackMsOf(electionTimeoutMs: number = 0): number {
+  return Math.min(MAX_SLACK_MS, Math.max(0, 2 * electionTimeoutMs - FRESH_MS));
+}
 
 export interface BootstrapView {
   readonly id: string;
@@ -36,6 +43,8 @@ export interface BootstrapView {
   readonly vacantAfterMs?: number | undefined;
   readonly neighbors: readonly Neighbor[];
   readonly nowMs: number;
+  /** See `slackMsOf`. */
+  readonly slackMs?: number;
 }
 
 /** Returns what prevents a bootstrap; undefined if nothing does. */
@@ -78,14 +87,14 @@ export function shortfall({ id, neighbors, expected = 1 }: BootstrapView): Wait 
 }
 
 function silence(view: BootstrapView): Wait | undefined {
-  const { discovered, neighbors, expected, vacantAfterMs = Infinity, nowMs } = view;
+  const { discovered, neighbors, expected, vacantAfterMs = Infinity, nowMs, slackMs = 0 } = view;
   if ('reason' in discovered) return { type: 'discovery-fails', reason: discovered.reason };
   const silent = neighbors.flatMap((neighbor): Silent[] => {
     const { address, result, resultAtMs } = neighbor;
     const isFree =
       expected === undefined ? isClosedFor(neighbor, vacantAfterMs) : isVacant(neighbor);
     if (result !== undefined && 'reason' in result && !isFree) return [{ address, ...result }];
-    return result === undefined || nowMs - resultAtMs > FRESH_MS ? [{ address }] : [];
+    return result === undefined || nowMs - resultAtMs > FRESH_MS + slackMs ? [{ address }] : [];
   });
   if (silent.length > 0) return { type: 'silent', neighbors: silent, vacantAfterMs };
   return undefined;

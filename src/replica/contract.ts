@@ -21,6 +21,7 @@ export interface ReplicaSettings {
   readonly isEphemeral?: boolean;
   /** Whether a person must decide before a survivor gives up writes that it may lack. */
   readonly manualRecovery?: boolean;
+  readonly electionTimeoutMs?: number;
   /**
    * An address whose port has been closed for this long has no replica, and no store that may
    * return. Absent: that is never certain.

@@ -2,7 +2,8 @@
 import type { Environment, NodeId } from '../node/index.ts';
 import type { OfferResponse, Stance } from '../transport/index.ts';
 import type { Affiliation } from './affiliation.ts';
-import { bootstrapBlocker, evidenceGap, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
+import { bootstrapBlocker, evidenceGap, SETTLE_MS, slackMsOf } from './bootstrap-rule.ts';
+import type { BootstrapView } from './bootstrap-rule.ts';
 import type { ReplicaSettings } from './contract.ts';
 import { Absence, Abstention } from './doubts.ts';
 import type { Search } from './leader-search.ts';
@@ -69,13 +70,13 @@ export class Initiative {
    * @param isAlone whether it is certain that no other replica runs
    */
   bootstrapIfDue(isAlone: boolean): Wait {
-    const view = this.#view();
+    const view = { ...this.#view(), slackMs: slackMsOf(this.#parts.settings.electionTimeoutMs) };
     this.#noteGap(evidenceGap(view));
     const blocker = bootstrapBlocker(view) ?? this.#ownBlocker();
     // On one machine each replica listens before it asks all others, so one of any two sees the
     // other at once.
     const isCertain = view.expected !== undefined || isAlone;
-    if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS)) {
+    if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS + view.slackMs)) {
       this.#parts.slot.start({ type: 'bootstrap' });
       this.#warnOfVacancies(view);
     }

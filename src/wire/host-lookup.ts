@@ -74,11 +74,11 @@ export function prefetchHosts(addresses: readonly string[]): void {
 }
 
 async function query(host: string): Promise<readonly string[]> {
-  const bySystem = (): Promise<readonly string[]> =>
-    systemLookups.run(host, async () => {
-      return (await lookup(host, { all: true })).map(({ address }) => address);
-    });
-  if (servers.size === 0 || isLocalhost(host)) return await bySystem();
+  const ask = async (): Promise<string[]> =>
+    (await lookup(host, { all: true })).map(({ address }) => address);
+  const bySystem = (): Promise<readonly string[]> => systemLookups.run(host, ask);
+  if (isLocalhost(host)) return await ask();
+  if (servers.size === 0) return await bySystem();
   const all = [...servers.values()];
   const listing = all.filter(({ targets }) => targets.includes(host));
   const byServer = Promise.any((listing.length > 0 ? listing : all).map((one) => at(one, host)));

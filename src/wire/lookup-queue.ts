@@ -6,6 +6,8 @@ import type { TimerSource } from '../system/index.ts';
  */
 const SLOW_MS = 1_000;
 const KEEP_MS = 2_000;
+/** A lookup that takes this long waits for more than one dead name server. */
+const HANGING_MS = 6_000;
 /** The most names to remember. A name that is forgotten counts as new. */
 export const MAX_NAMES = 4_096;
 
@@ -13,19 +15,24 @@ export type LookupTimers = Pick<TimerSource, 'setDeadline'>;
 
 /**
  * Limits the lookups in flight. Those of the system resolver cannot be cancelled, and Node.js runs
- * only two at once, including the service's own. So calls for one name share a lookup, and
- * repeated lookups run one at a time. The first lookup of a name starts at once: a name that hangs
- * must not keep a new process from its other endpoints.
+ * only two at once, including the service's own. So calls for one name share a lookup, and lookups
+ * run one at a time. The first lookup of a name goes ahead of repeated ones, and starts beside
+ * those that hang: a dead zone must not keep a new process from its other endpoints.
  */
 export class LookupQueue<Result> {
   readonly #timers: LookupTimers;
   readonly #shared = new Map<string, Promise<Result>>();
   readonly #known = new Set<string>();
-  /** Resolves when all lookups so far have ended. */
-  idle: Promise<unknown> = Promise.resolve();
+  readonly #waiting: Record<'first' | 'repeated', (() => void)[]> = { first: [], repeated: [] };
+  readonly #running = new Map<string, 'young' | 'hanging'>();
 
   constructor(timers: LookupTimers) {
     this.#timers = timers;
+  }
+
+  /** Resolves when all lookups so far have ended. */
+  get idle(): Promise<unknown> {
+    return Promise.allSettled(this.#shared.values());
   }
 
   run(name: string, lookup: () => Promise<Result>): Promise<Result> {
@@ -34,7 +41,10 @@ export class LookupQueue<Result> {
     const forget = (): void => void this.#shared.delete(name);
     let isSlow = false;
     const cancel = this.#timers.setDeadline(SLOW_MS, () => (isSlow = true));
-    const result = (this.#known.has(name) ? this.idle.then(lookup) : lookup()).finally(() => {
+    const result = new Promise<Result>((resolve) => {
+      const line = this.#waiting[this.#known.has(name) ? 'repeated' : 'first'];
+      line.push(() => resolve(this.#start(name, lookup)));
+    }).finally(() => {
       cancel();
       if (isSlow) this.#timers.setDeadline(KEEP_MS, forget);
       else forget();
@@ -42,7 +52,26 @@ export class LookupQueue<Result> {
     if (this.#known.size >= MAX_NAMES) this.#known.clear();
     this.#known.add(name);
     this.#shared.set(name, result);
-    this.idle = Promise.allSettled([this.idle, result]).then(() => undefined);
+    this.#next();
     return result;
+  }
+
+  #next(): void {
+    if ([...this.#running.values()].includes('young')) return;
+    const { first, repeated } = this.#waiting;
+    (first.length > 0 || this.#running.size > 0 ? first : repeated).shift()?.();
+  }
+
+  #start(name: string, lookup: () => Promise<Result>): Promise<Result> {
+    this.#running.set(name, 'young');
+    const cancel = this.#timers.setDeadline(HANGING_MS, () => {
+      this.#running.set(name, 'hanging');
+      this.#next();
+    });
+    return lookup().finally(() => {
+      cancel();
+      this.#running.delete(name);
+      this.#next();
+    });
   }
 }

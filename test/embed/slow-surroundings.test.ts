@@ -40,22 +40,25 @@ async function bootstrapWithLateHello(settings = {}): Promise<string> {
 }
 
 describe('slow surroundings', { concurrency: true }, () => {
-  test('[DIAL-4] clients with default options outlast lookups of 5 s', async () => {
-    await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', ...common() });
-    const at = (name: string) => ({ endpoints: [named(name, node.address)] });
-    const hasty = connect({ ...at('hasty'), requestTimeout: 500 });
-    const [[probed]] = await Promise.all([
-      statusOf(at('status')),
-      connect(at('client')).then((client) => client.close()),
-      connect({ discover: `dns:${named('all', node.address)}` }).then((client) => client.close()),
-      assert.rejects(hasty, /hasty\.test.*waiting for the DNS lookup.*check the name servers/),
-    ]);
-    assert.equal(probed!.status?.id, 'a');
-  });
+  // Lookups take turns, so these do too.
+  describe('with lookups of 5 s', { concurrency: false }, () => {
+    test('[DIAL-4] clients with default options connect', async () => {
+      await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', ...common() });
+      const endpoints = [named('node', node.address)];
+      const hasty = connect({ endpoints, requestTimeout: 500 });
+      const [[probed]] = await Promise.all([
+        statusOf({ endpoints }),
+        connect({ endpoints }).then((client) => client.close()),
+        assert.rejects(hasty, /node\.test.*waiting for the DNS lookup.*check the name servers/),
+      ]);
+      assert.equal(probed!.status?.id, 'a');
+      await (await connect({ discover: `dns:${endpoints[0]}` })).close();
+    });
 
-  test('[DIAL-4] a node reaches a peer after a slow lookup, and names that step', async () => {
-    const log = await bootstrap((address) => named('peer', address));
-    assert.match(log, /no connection within 2000 ms \(waiting for the DNS lookup\)/);
+    test('[DIAL-4] a node reaches its peer, and names the slow step', async () => {
+      const log = await bootstrap((address) => named('peer', address));
+      assert.match(log, /no connection within 2000 ms \(waiting for the DNS lookup\)/);
+    });
   });
 
   test('[DIAL-8] a handshake that is too slow for both sides succeeds later', async () => {

@@ -1,7 +1,11 @@
 /** When a replica without a cluster may bootstrap one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bootstrapBlocker, type BootstrapView } from '../../src/replica/bootstrap-rule.ts';
+import {
+  bootstrapBlocker,
+  slackMsOf,
+  type BootstrapView,
+} from '../../src/replica/bootstrap-rule.ts';
 import { recordResult, type Neighbor } from '../../src/replica/neighbors.ts';
 import { waitsFor } from '../../src/replica/readiness.ts';
 import type { OfferResponse } from '../../src/transport/index.ts';
@@ -44,6 +48,13 @@ test('[REPLICA-1] every known address must have responded, and lately', () => {
   assert.match(obstacle({}, { ...other, result }), /may exist at c:1 \(ECONNREFUSED\)/);
   assert.equal(obstacle({}, { ...other, resultAtMs: NOW_MS - 2_500 }), 'none');
   assert.match(obstacle({}, { ...other, resultAtMs: NOW_MS - 2_501 }), /may exist at c:1/);
+});
+
+test('[DIAL-7] a long election timeout lets a bootstrap accept older responses', () => {
+  const aged = (ms: number) => ({ ...neighbor('c:1'), resultAtMs: NOW_MS - ms });
+  assert.deepEqual([400, 2_000, 60_000].map(slackMsOf), [0, 1_500, 4_000]);
+  assert.equal(obstacle({ slackMs: 4_000 }, aged(6_500)), 'none');
+  assert.match(obstacle({ slackMs: 4_000 }, aged(6_501)), /may exist at c:1/);
 });
 
 test('[REPLICA-5] a survivor prevents a new cluster, and the first three are named', () => {

@@ -43,10 +43,10 @@ function names() {
   };
 }
 
-test('[DIAL-1] a name has one lookup in flight, and repeated lookups take turns', async () => {
+test('[DIAL-1] a name has one lookup in flight, and lookups take turns', async () => {
   const { resolve, pending, respond } = names();
   const first = Promise.all(['a', 'b', 'a', 'b'].map(resolve));
-  assert.deepEqual(await pending(), ['a', 'b']);
+  assert.deepEqual(await pending(), ['a']);
   await respond('a1');
   await respond('b1');
   assert.deepEqual(await first, ['a1', 'b1', 'a1', 'b1']);
@@ -56,6 +56,16 @@ test('[DIAL-1] a name has one lookup in flight, and repeated lookups take turns'
   assert.deepEqual(await pending(), ['b']);
   await respond('b2');
   assert.deepEqual(await second, ['a2', 'b2']);
+});
+
+test('[DIAL-1] only a first lookup starts beside one that hangs', async () => {
+  const { resolve, pending, respond, wait } = names();
+  await Promise.all([resolve('known'), respond('address')]);
+  for (const name of ['dead', 'known', 'new']) void resolve(name);
+  assert.deepEqual(await pending(), ['dead']);
+  wait();
+  wait();
+  assert.deepEqual(await pending(), ['dead', 'new']);
 });
 
 test('[DIAL-1] a late result serves the next attempt, but no later one', async () => {

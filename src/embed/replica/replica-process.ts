@@ -159,12 +159,22 @@ export class ReplicaProcess {
     const { node, discovery } = this.#options;
     const { zone, voters, createUntil, fixedList, isEphemeral, manualRecovery } = discovery;
     const vacancy = isEphemeral ? vacantAfterMs(node.store.kind, this.resolved) : undefined;
+    const { electionTimeoutMs } = settings;
     const rules = { createUntil, fixedList, manualRecovery, vacantAfterMs: vacancy };
     const machines = [...this.emptyRegistry.machines.known];
     const versions = { release: RELEASE, newestLevel: NEWEST_LEVEL, holdsLevel, machines };
     const abilities = { ...versions, budget: stateBudget(settings.maxStateBytes) };
     const store = { storedClusterId, formerClusterId, soleVoterUpTo, isEphemeral };
-    return { id, address, zone, voters, ...rules, ...store, versions: abilities };
+    return {
+      id,
+      address,
+      zone,
+      voters,
+      ...rules,
+      ...store,
+      electionTimeoutMs,
+      versions: abilities,
+    };
   }
 
   async #editStore(edit: StoreEdit): Promise<void> {

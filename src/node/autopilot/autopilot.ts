@@ -74,7 +74,10 @@ export class Autopilot implements AutopilotCalls {
     const nowMs = this.#options.environment.now();
     this.#last = {
       term,
-      roster: new Roster((id) => this.#peers.connected(id) !== undefined),
+      roster: new Roster(
+        (id) => this.#peers.connected(id) !== undefined,
+        this.#options.settings?.electionTimeoutMs,
+      ),
       planFromMs: nowMs + COLLECT_MS,
       transferFromMs: 0,
       tickedAtMs: nowMs - PLAN_EVERY_MS,

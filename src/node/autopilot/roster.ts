@@ -32,8 +32,12 @@ export class Roster {
   /** When each member last responded to Raft, or became known to this leader. */
   readonly #respondedAt = new Map<NodeId, number>();
   readonly #excludedUntil = new Map<NodeId, number>();
+  readonly #quietMs: number;
+  readonly #deadMs: number;
 
-  constructor(isConnected: (id: NodeId) => boolean) {
+  constructor(isConnected: (id: NodeId) => boolean, electionTimeoutMs: number = 0) {
+    this.#quietMs = Math.max(QUIET_MS, 2 * electionTimeoutMs);
+    this.#deadMs = Math.max(DEAD_MS, 4 * electionTimeoutMs);
     this.#isConnected = isConnected;
   }
 
@@ -66,7 +70,7 @@ export class Roster {
       if (received.atMs > (newestAt.get(address)?.atMs ?? -1)) newestAt.set(address, received);
     }
     for (const [id, received] of this.#offers) {
-      const isOver = nowMs - received.atMs > DEAD_MS;
+      const isOver = nowMs - received.atMs > this.#deadMs;
       const isReplaced = newestAt.get(received.offer.address) !== received;
       if (!isMember(id) && (isOver || isReplaced)) this.#offers.delete(id);
     }
@@ -82,7 +86,7 @@ export class Roster {
 
   #spare(id: NodeId, nowMs: number): Candidate {
     const { offer, atMs } = this.#offers.get(id)!;
-    const state = nowMs - atMs > QUIET_MS || this.isExcluded(id) ? 'quiet' : 'up';
+    const state = nowMs - atMs > this.#quietMs || this.isExcluded(id) ? 'quiet' : 'up';
     const { address } = offer;
     return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
   }
@@ -112,13 +116,14 @@ export class Roster {
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
-    else if (silentMs > DEAD_MS) state = 'dead';
+    else if (silentMs > this.#deadMs) state = 'dead';
     // A leaving replica that falls silent may have been killed, and more may follow. `late` makes
     // the plan replace it at once.
-    else if (offered !== 'up') state = silentMs > QUIET_MS ? 'late' : offered;
-    else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';
-    const isUnreached = silentMs > QUIET_MS && progress?.match === 0;
-    const isUnfit = (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > QUIET_MS);
+    else if (offered !== 'up') state = silentMs > this.#quietMs ? 'late' : offered;
+    else if (!responds && (role === 'voter' || silentMs > this.#quietMs)) state = 'quiet';
+    const isUnreached = silentMs > this.#quietMs && progress?.match === 0;
+    const isUnfit =
+      (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > this.#quietMs);
     if (isUnfit) this.#excludedUntil.set(id, nowMs + EXCLUSION_MS);
     else if (responds) this.#excludedUntil.delete(id);
     return {

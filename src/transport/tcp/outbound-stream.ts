@@ -376,10 +376,12 @@ export class OutboundStream {
   #schedulePing(): void {
     const { environment, limits } = this.#options;
     const delayMs = untilCheck(environment, limits.pingIntervalMs);
-    this.#cancelPing = environment.setTimer(delayMs, () => this.#ping());
+    const lateMs = environment.now() + delayMs + limits.pingIntervalMs;
+    this.#cancelPing = environment.setTimer(delayMs, () => this.#ping(environment.now() > lateMs));
   }
 
-  #ping(): void {
+  /** @param isLate whether this process has stalled, while the peer kept counting its silence */
+  #ping(isLate: boolean): void {
     const state = this.#state;
     if (state.type !== 'open') return;
     const { missedPings, pingIntervalMs } = this.#options.limits;
@@ -393,7 +395,7 @@ export class OutboundStream {
     }
     const spareIntervals = Math.min(MAX_SPARE_INTERVALS, Math.floor(missedPings / 2));
     // The peer responds to any bytes, so a stream needs a ping only after a silent interval.
-    const needsPing = this.#silentIntervals++ > (isSpare ? spareIntervals : 0);
+    const needsPing = this.#silentIntervals++ > (isSpare ? spareIntervals : 0) || isLate;
     if (needsPing || this.#isUsed) this.#missedIntervals++;
     if (needsPing) {
       state.writer.begin();
