@@ -1,11 +1,14 @@
-import { createServer, type Server, type Socket } from 'node:net';
+import { once } from 'node:events';
+import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, messageOf } from '../base/index.ts';
 import {
   certificateFault,
   ClientChains,
   formatAddress,
   KEEP_ALIVE_DELAY_MS,
+  lookupHost,
+  parseAddress,
   secureOptions,
   whenTrustEnds,
   type HostAndPort,
@@ -44,8 +47,15 @@ const SOCKET_OPTIONS = {
 
 /** A TCP or TLS port whose connections are tracked from the moment they are accepted. */
 export class Port {
+  /** For the tracker of each node, a function to call whenever the node's own port has opened. */
+  static readonly onOpen: WeakMap<ConnectionTracker, (port: Port) => void> = new WeakMap();
+  /** The IP addresses on which the port listens. */
+  readonly hosts: Set<string> = new Set();
+  isStopped = false;
   readonly #options: PortOptions;
   readonly #server: Server;
+  /** One server for each address. All but the first pass their connections to `#server`. */
+  readonly #listening: Server[] = [];
   readonly #open = new Set<TrackedConnection>();
   /**
    * Connections in their TLS handshake, keyed by their endpoint addresses: nothing else links a TLS
@@ -72,32 +82,54 @@ export class Port {
     return this.#open;
   }
 
-  /** Rejects with `HoldfastError` `address-in-use` or `invalid-argument`. */
-  listen(): Promise<void> {
-    const { where, isHttp } = this.#options;
-    const what = `cannot listen ${isHttp ? 'for HTTP ' : ''}on ${formatAddress(where)}`;
-    return new Promise((resolve, reject) => {
-      const failed = (error: NodeJS.ErrnoException): void => {
-        const taken = error.code === 'EADDRINUSE';
-        const reason = taken ? 'another process is using that port' : error.message;
-        const code = taken ? 'address-in-use' : 'invalid-argument';
-        reject(new HoldfastError(code, `${what}: ${reason}`, { cause: error }));
-      };
-      this.#server.once('error', failed);
-      // `exclusive`: the workers of `node:cluster` would otherwise share the port, and a connection
-      // could reach any worker's node.
-      this.#server.listen({ host: where.host, port: where.port, exclusive: true }, () => {
-        this.#server.off('error', failed).on('error', (error) => this.#options.failed?.(error));
-        resolve();
-      });
+  /**
+   * Listens on each address of the host that this machine has. Rejects with `HoldfastError`
+   * `address-in-use` or `invalid-argument`.
+   */
+  async listen(): Promise<void> {
+    const { where, isHttp, tracker, failed } = this.#options;
+    try {
+      const found = isIP(where.host) ? [{ address: where.host }] : await lookupHost(where.host);
+      for (const one of found) {
+        await this.add(one.address).catch((error: NodeJS.ErrnoException) => {
+          const isAbsent = error.code === 'EADDRNOTAVAIL' || error.code === 'EAFNOSUPPORT';
+          if (this.hosts.size === 0 && (!isAbsent || one === found.at(-1))) throw error;
+          if (!isAbsent) failed?.(error);
+        });
+      }
+    } catch (error) {
+      const what = `cannot listen ${isHttp ? 'for HTTP ' : ''}on ${formatAddress(where)}`;
+      const taken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+      const reason = taken ? 'another process is using that port' : messageOf(error);
+      const code = taken ? 'address-in-use' : 'invalid-argument';
+      throw new HoldfastError(code, `${what}: ${reason}`, { cause: error });
+    }
+    if (!isHttp) Port.onOpen.get(tracker)?.(this);
+  }
+
+  /** Listens on one more IP address. Resolves to false if it already does, or has stopped. */
+  async add(ip: string): Promise<boolean> {
+    if (this.isStopped || this.hosts.has(ip)) return false;
+    const pass = (tcp: Socket): boolean => this.#server.emit('connection', tcp);
+    const server = this.hosts.size === 0 ? this.#server : createServer(SOCKET_OPTIONS, pass);
+    this.hosts.add(ip);
+    // Without a host, Node.js listens on `::`, or on `0.0.0.0` if the kernel lacks IPv6.
+    const where = { port: parseAddress(this.address).port, ...(ip !== '::' && { host: ip }) };
+    // `exclusive`: the workers of `node:cluster` would otherwise share the port, and a connection
+    // could reach any worker's node.
+    await once(server.listen({ ...where, exclusive: true }), 'listening').catch((error) => {
+      this.hosts.delete(ip);
+      throw error;
     });
+    this.#listening.push(server.on('error', (error) => this.#options.failed?.(error)));
+    if (this.isStopped) server.close();
+    return true;
   }
 
   /** Stops accepting; resolves when every accepted connection has ended. */
-  stop(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#server.close(() => resolve());
-    });
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    await Promise.all(this.#listening.map((one) => new Promise((done) => one.close(done))));
   }
 
   destroyAll(): void {

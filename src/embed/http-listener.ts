@@ -1,5 +1,5 @@
 /** Opens the HTTP servers that a node's options ask for. */
-import type { ConnectionTracker } from '../connections/index.ts';
+import { Port, type ConnectionTracker } from '../connections/index.ts';
 import { hostOf, type HostAndPort } from '../wire/index.ts';
 import type {
   HttpApiOptions,
@@ -10,17 +10,17 @@ import type {
 } from '../gateways/http/index.ts';
 import type { NodeLogger } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
-import { trackConnections, type ServerTls, type ServiceLimits } from '../server/index.ts';
+import { trackConnections, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import type { HttpHandler } from '../transport/index.ts';
 import { gateways } from './gateways.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
+import { listenAtOwnAddress } from './own-address.ts';
 
-export interface ListenerOptions {
+type AddressOption = 'id' | 'listen' | 'advertise' | 'peers' | 'routes';
+
+export interface ListenerOptions extends Pick<ServerOptions, AddressOption | 'tls'> {
   readonly http?: boolean | Partial<HttpOptions>;
   readonly etcdVersion?: string;
-  readonly listen: string;
-  readonly advertise?: string;
-  readonly tls?: ServerTls;
   readonly settings?: { readonly electionTimeoutMs?: number };
 }
 
@@ -63,6 +63,10 @@ export async function openHttpListener(
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
   const names = hostsOf([listen, advertise]);
   const connections = trackConnections(log, limits, options.settings);
+  const own = { listen, advertise: options.peers[options.id] ?? advertise };
+  const peers = async (): Promise<string[]> =>
+    Object.values({ ...options.peers, ...options.routes });
+  Port.onOpen.set(connections, (opened) => listenAtOwnAddress(opened, own, peers, log));
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { HoldfastError } from '../base/index.ts';
 import { addressSchema, describeIssues, optionsSchema } from '../protocol/index.ts';
-import { hostOf, parseAddress, type HostAndPort } from '../wire/index.ts';
+import { hostOf, isAnyInterface, parseAddress, type HostAndPort } from '../wire/index.ts';
 
 /** Where a node serves HTTP, if not on its own port. */
 export interface HttpOptions {
@@ -64,6 +64,6 @@ export function httpBinding(
 function isPortOf(node: string, { host, port }: HostAndPort): boolean {
   if (port === 0 || hostOf(node) === undefined) return false;
   const own = parseAddress(node);
-  const isAny = [host, own.host].some((one) => one === '0.0.0.0' || one === '::');
+  const isAny = [host, own.host].some(isAnyInterface);
   return own.port === port && (isAny || own.host === host);
 }

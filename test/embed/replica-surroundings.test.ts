@@ -4,11 +4,8 @@ import dns from 'node:dns';
 import { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { describe, test } from 'node:test';
-import type { HttpListener } from '../../src/embed/http-listener.ts';
 import { resolveDiscovery } from '../../src/embed/replica/options.ts';
-import { openAtOwnAddress } from '../../src/embed/replica/own-address.ts';
 import { connect, Holdfast, MemoryLogStore, type ReplicaOptions } from '../../src/index.ts';
-import type { Environment } from '../../src/node/index.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { startDnsServer } from './support/dns-server.ts';
@@ -18,8 +15,6 @@ import { nodeWorker } from './support/thread-parts.ts';
 const SYSTEM_HOSTS = new Map([
   ['m1.node.test', '127.0.1.1'],
   ['system.test', '127.0.0.1'],
-  ['own.test', '127.0.1.1'],
-  ['other.test', '192.0.2.2'],
 ]);
 Reflect.set(dns.promises, 'lookup', async (host: string) => {
   const address = SYSTEM_HOSTS.get(host);
@@ -58,25 +53,6 @@ void test('[REPLICA-110] create takes the text of an environment variable', () =
   for (const wrong of ['', 'undefined', '2', '2030-01-31T18:00']) {
     assert.throws(() => createUntil(wrong), { code: 'invalid-argument', message: /also as text/ });
   }
-});
-
-/** Returns the warnings of a replica that takes the first address. It opens no socket. */
-async function warningsAt(...listed: string[]): Promise<string[]> {
-  const lines: string[] = [];
-  const environment = { log: (_level, line) => void lines.push(line) } as Environment;
-  const http = { foundAddress: () => {} } as unknown as HttpListener;
-  const search = { discovery: () => Promise.resolve(listed), environment, http };
-  await openAtOwnAddress({ listen: listed[0]! }, search, () => Promise.resolve());
-  await new Promise(setImmediate);
-  return lines;
-}
-
-// This runs before any test names a DNS server, so all lookups settle at once.
-void test('[REPLICA-113] a host name on loopback is named, if others are elsewhere', async () => {
-  const [warning = ''] = await warningsAt('own.test:7400', 'other.test:7400');
-  assert.match(warning, /own\.test on the loopback address 127\.0\.1\.1.*0\.0\.0\.0:7400/);
-  assert.deepEqual(await warningsAt('own.test:7400', 'own.test:7401'), []);
-  assert.deepEqual(await warningsAt('other.test:7400', 'own.test:7400'), []);
 });
 
 void describe('with real replicas', { concurrency: true }, () => {

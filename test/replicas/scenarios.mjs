@@ -62,7 +62,7 @@ async function deleteWhileStarting(scenario, isLong) {
     const port = await freePort();
     const program = listing('docs/operators/how-to/deploy-replicas.md', "setting('DISCOVER')", {
       '/data/holdfast': join(scenario.directory, name),
-      '0.0.0.0:7401': `127.0.0.1:${port}`,
+      '[::]:7401': `127.0.0.1:${port}`,
       8080: "0, '127.0.0.1'",
     });
     scenario.write(`${name}.mjs`, program);

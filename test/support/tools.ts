@@ -13,6 +13,8 @@ const PROBES = {
     process.platform === 'linux' && ['cc', 'gcc'].some((name) => succeeds(name, '--version')),
   // macOS has only 127.0.0.1. A child process gives the result without an `await`.
   'a second loopback address': (): boolean => succeeds(process.execPath, '-e', LISTENS),
+  'IPv6 on loopback': (): boolean =>
+    succeeds(process.execPath, '-e', LISTENS.replace('127.0.0.2', '::1')),
 };
 
 export type Tool = keyof typeof PROBES;

@@ -29,7 +29,7 @@ import {
   type ReplicaSetup,
   type ResolvedDiscovery,
 } from './options.ts';
-import { openAtOwnAddress } from './own-address.ts';
+import { openAtOwnAddress } from './address-search.ts';
 import { ReplicaProcess } from './replica-process.ts';
 
 const LEADER_POLL_MS = 20;

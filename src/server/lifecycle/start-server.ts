@@ -254,7 +254,8 @@ export async function resolvePort(options: ResolvedOptions): Promise<ResolvedOpt
   if (options.listen.port !== 0) return options;
   const probe = createServer();
   try {
-    probe.listen({ port: 0, host: options.listen.host, exclusive: true });
+    const { host } = options.listen;
+    probe.listen({ port: 0, ...(host !== '::' && { host }), exclusive: true });
     await once(probe, 'listening');
     const address = probe.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;

@@ -50,7 +50,8 @@ export function clientAt({ socket, hello }: ClientConnection): ConnectedClient {
 /** Describes the client on a socket. `program` is undefined if the client does not send it. */
 export function clientOn(socket: Socket, program?: ClientProgram): ConnectedClient {
   const { remoteAddress: host = 'unknown', remotePort: port = 0 } = socket;
-  const address = formatAddress({ host, port });
+  // A port on `::` reports an IPv4 client with this prefix.
+  const address = formatAddress({ host: host.replace(/^::ffff:(?=.*\.)/, ''), port });
   return { address, program, certificateNames: loginNamesOf(socket) };
 }
 

@@ -4,11 +4,13 @@ import { HoldfastError, messageOf } from '../../base/index.ts';
 import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
 import { pause, WaitEnd } from '../../client/time/waiting.ts';
+import { Port } from '../../connections/index.ts';
 import type { Environment } from '../../node/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
-import { formatAddress, hostOf, isAnyInterface, isLocalhost } from '../../wire/index.ts';
-import { isLoopback, lookupHost, parseAddress, type HostAndPort } from '../../wire/index.ts';
+import { formatAddress, isAnyInterface, isLoopback } from '../../wire/index.ts';
+import { lookupHost, parseAddress } from '../../wire/index.ts';
 import type { HttpListener } from '../http-listener.ts';
+import { listenAtOwnAddress, type OwnAddress } from '../own-address.ts';
 import type { ReplicaSetup } from './options.ts';
 
 const RETRY_MS = 500;
@@ -20,11 +22,6 @@ const NOT_LISTED =
   'discovery lists no address at which it can listen. Discovery must list every replica, ' +
   'ready or not: in Kubernetes, use a headless service with publishNotReadyAddresses. Or set ' +
   'advertise';
-
-export interface OwnAddress {
-  readonly listen: string;
-  readonly advertise: string;
-}
 
 export interface AddressSearch {
   readonly discovery: Discovery;
@@ -45,12 +42,14 @@ export async function openAtOwnAddress<T>(
   search: AddressSearch,
   open: (own: OwnAddress) => Promise<T>,
 ): Promise<T> {
+  const { http, discovery, environment } = search;
+  const log = environment.log.bind(environment);
   const openAt = async (own: OwnAddress): Promise<T> => {
-    search.http.foundAddress(own.listen, own.advertise);
-    const opened = await open(own);
-    const { host } = parseAddress(given.listen ?? own.advertise);
-    warnOfLoopback(host, parseAddress(own.listen), search).catch(() => undefined);
-    return opened;
+    http.foundAddress(own.listen, own.advertise);
+    const named = { ...own, listen: given.listen ?? own.advertise };
+    Port.onOpen.set(http.connections, (port) => listenAtOwnAddress(port, named, discovery, log));
+    // A name stands for all its addresses. But `vacantAfterMs` has to see one that is on loopback.
+    return await open(isLoopback(parseAddress(own.listen).host) ? own : named);
   };
   const { listen, advertise } = given;
   const where = listen === undefined ? undefined : parseAddress(listen);
@@ -59,7 +58,7 @@ export async function openAtOwnAddress<T>(
     // If the name does not resolve, `open` reports that.
     return await openAt({ ...own, listen: await resolved(own.listen).catch(() => own.listen) });
   }
-  const interim = where && (await search.http.openInterimPort(where));
+  const interim = where && (await http.openInterimPort(where));
   try {
     return await openWhenListed(given, search, (own) => {
       interim?.close();
@@ -120,26 +119,6 @@ async function resolved(address: string): Promise<string> {
   if (isIP(host) !== 0) return address;
   const [first] = await lookupHost(host);
   return formatAddress({ host: first!.address, port });
-}
-
-/**
- * Warns if this replica's host name has made it listen on loopback, while other replicas are on
- * other machines. Debian and Ubuntu map a machine's own name to 127.0.1.1.
- */
-async function warnOfLoopback(
-  name: string,
-  { host: ip, port }: HostAndPort,
-  search: AddressSearch,
-): Promise<void> {
-  if (!isLoopback(ip) || isIP(name) !== 0 || isLocalhost(name)) return;
-  const listed = await Promise.allSettled((await search.discovery()).map(resolved));
-  const hosts = listed.flatMap((one) => (one.status === 'fulfilled' ? [hostOf(one.value)!] : []));
-  if (hosts.every(isLoopback)) return;
-  search.environment.log(
-    'warn',
-    `this replica has its host name ${name} on the loopback address ${ip}, which other machines ` +
-      `cannot reach. Correct that name in /etc/hosts, or set listen to 0.0.0.0:${port}`,
-  );
 }
 
 /** Runs discovery with a timeout, since a user's function may never settle. */

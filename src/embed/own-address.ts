@@ -1,0 +1,76 @@
+/** Makes a node reachable at its advertised address, with fixed peers and as a replica. */
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { isIP } from 'node:net';
+import type { Port } from '../connections/index.ts';
+import type { NodeLogger } from '../node/index.ts';
+import { setTimeout } from '../system/index.ts';
+import { isLocalhost, isLoopback, lookupHost, parseAddress } from '../wire/index.ts';
+
+/** Debian and Ubuntu map a machine's own name to this address, without anybody asking for it. */
+const DEBIAN_OWN_IP = '127.0.1.1';
+const MAX_RETRY_MS = 10_000;
+
+export interface OwnAddress {
+  readonly listen: string;
+  readonly advertise: string;
+}
+
+/**
+ * Adds to an open port the addresses that other nodes need, or warns that they cannot reach it.
+ * It retries in the background, so that the start waits for none of the names in `nodes`.
+ */
+export function listenAtOwnAddress(
+  port: Pick<Port, 'hosts' | 'isStopped' | 'add'>,
+  own: OwnAddress,
+  nodes: () => Promise<readonly string[]>,
+  log: NodeLogger['write'],
+): void {
+  const [listen, advertised] = [parseAddress(own.listen), parseAddress(own.advertise).host];
+  const isName = isIP(listen.host) === 0 && !isLocalhost(listen.host);
+  const isHidden = isName && [...port.hosts].every(isLoopback);
+  if (!isHidden && listen.host !== '0.0.0.0') return;
+  const why = isHidden
+    ? `has its host name ${listen.host} on the loopback address ${[...port.hosts][0]}`
+    : `listens on IPv4 only, but advertises ${own.advertise} on IPv6`;
+  const remedy = `Set listen to [::]:${listen.port}${isHidden ? ', or correct /etc/hosts' : ''}`;
+  let hasWarned = false;
+  const warn = (): void => {
+    if (!hasWarned) log('warn', `this node ${why}, which other machines cannot reach. ${remedy}`);
+    hasWarned = true;
+  };
+  const add = async (ip: string): Promise<void> => {
+    if (await port.add(ip).catch(warn)) log('info', `this node ${why}: it also listens on ${ip}`);
+  };
+  const openFor = async (address: string): Promise<void> => {
+    const ip = await preferredIp(parseAddress(address).host);
+    if (!isHidden) return isIP(ip) === 6 ? await add(ip) : undefined;
+    const local = isLoopback(ip) ? ip : await localIpTowards(ip);
+    if (local === ip) return;
+    return port.hosts.has(DEBIAN_OWN_IP) && listen.host === advertised ? await add(local) : warn();
+  };
+  const attempt = async (retryMs: number): Promise<void> => {
+    if (port.isStopped) return;
+    const others = isHidden ? (await nodes().catch(() => [])).filter(isOther) : [own.advertise];
+    const results = await Promise.allSettled(others.map(openFor));
+    if (others.length === 0) warn();
+    else if (results.every(({ status }) => status === 'fulfilled')) return;
+    setTimeout(() => void attempt(Math.min(2 * retryMs, MAX_RETRY_MS)), retryMs).unref();
+  };
+  const isOther = (address: string): boolean => address !== own.advertise;
+  void attempt(250);
+}
+
+/** Prefers IPv4, since a firewall may not cover an IPv6 address that nobody meant to use. */
+async function preferredIp(host: string): Promise<string> {
+  const found = isIP(host) === 0 ? await lookupHost(host) : [];
+  return (found.find(({ family }) => family === 4) ?? found[0])?.address ?? host;
+}
+
+/** Returns the source address of the route to `ip`. Connecting a UDP socket sends no packet. */
+async function localIpTowards(ip: string): Promise<string> {
+  const socket = createSocket(isIP(ip) === 6 ? 'udp6' : 'udp4');
+  socket.connect(1, ip);
+  const local = once(socket, 'connect').then(() => socket.address().address);
+  return await local.finally(() => socket.close());
+}
