@@ -8,12 +8,12 @@ import { connect, FileLogStore, Holdfast } from 'holdfast';
 import * as servers from './servers.mjs';
 import { Workload } from './workload.mjs';
 
-const SAMPLES = 5;
 const directory = process.argv[2];
 const workload = new Workload();
 /** This program's node or client. */
 let holdfast;
 let slowestLookupMs = 0;
+const fastestMs = {};
 
 async function timeOf(call) {
   const began = performance.now();
@@ -21,15 +21,12 @@ async function timeOf(call) {
   return performance.now() - began;
 }
 
-/** Returns the shortest time of each call, since load on the machine can only add to it. */
+/** Makes each call, and returns its shortest time so far: load on the machine only adds to it. */
 async function fastest(calls) {
-  const times = {};
-  for (let sample = 0; sample < SAMPLES; sample++) {
-    for (const [name, call] of Object.entries(calls)) {
-      times[name] = Math.min(times[name] ?? Infinity, await timeOf(call));
-    }
+  for (const [name, call] of Object.entries(calls)) {
+    fastestMs[name] = Math.min(fastestMs[name] ?? Infinity, Math.round(await timeOf(call)));
   }
-  return times;
+  return fastestMs;
 }
 
 /** Looks up a name of the hosts file, which takes time only if it waits for a thread. */

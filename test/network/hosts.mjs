@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
@@ -76,7 +76,9 @@ class Host {
     for (const output of [child.stdout, child.stderr]) {
       output.on('data', (chunk) => this.#log(`${this.name}: ${String(chunk).trimEnd()}`));
     }
-    return child;
+    return child.on('exit', (code, signal) => {
+      this.#log(`${this.name}: ${command[0]} ended with ${code ?? signal}`);
+    });
   }
 
   /** Calls a function of `agent.mjs`, whose process starts at the first call. */
@@ -187,9 +189,16 @@ export class Network {
       # Otherwise the bridge would respond for the router's address, and packets skip the delay.
       echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore`);
     this.#router.start(['vde_switch', '--hub', '--tap', `far-${name}`, '--sock', hub]);
-    await until('the hub runs', () => existsSync(join(hub, 'ctl')));
+    // The file of the socket exists before the hub listens there.
+    await this.#untilPasses(`ss --unix --listening | grep ${hub}/ctl`);
     this.#router.start(['wirefilter', '-v', `${hub}:tap://near-${name}`, '-d', String(delayMs)]);
+    await this.#untilPasses(`ip link show near-${name} | grep LOWER_UP`);
     return `near-${name}`;
+  }
+
+  #untilPasses(script) {
+    const passes = () => this.#router.shell(script).then(() => true);
+    return until(script, passes, { everyMs: 50, retriesErrors: true });
   }
 
   /** Replaces the router's nftables rules. Without any, all packets pass. */

@@ -42,7 +42,8 @@ function install() {
 
 const words = process.argv.slice(2).filter((one) => !one.startsWith('--'));
 const variants = IS_QUICK ? {} : { ...MORE_PARTITIONS, ...MORE_ADDRESSES };
-const all = Object.entries({ ...REGIONS, ...NAMES, ...PARTITIONS, ...ADDRESSES, ...variants });
+// The regions come last, so that they can time their calls once the other scenarios have ended.
+const all = Object.entries({ ...NAMES, ...PARTITIONS, ...ADDRESSES, ...variants, ...REGIONS });
 const chosen = all.filter(
   ([name]) => words.length === 0 || words.some((one) => name.includes(one)),
 );

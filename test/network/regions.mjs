@@ -1,9 +1,9 @@
 /** Three nodes and a client, each at the same distance from all others. */
-import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import { PORT, vanished } from './hosts.mjs';
-import { byIp, outlast, startPeers } from './steps.mjs';
+import { byIp, eventually, outlast, startPeers } from './steps.mjs';
 
-const ROUND_TRIP_MS = 160;
+const ROUND_TRIP_MS = 200;
 /** The round trips of each call. `acquire` first opens a session, and `lock` is given one. */
 const ROUND_TRIPS = {
   client: { put: 2, get: 2, acquire: 4, release: 2, lock: 2, unlock: 2 },
@@ -11,16 +11,22 @@ const ROUND_TRIPS = {
   leader: { put: 1, get: 1, acquire: 2, release: 1, lock: 1, unlock: 1 },
 };
 
+/** Repeats the calls until each was once less than a round trip slower than its count allows. */
 async function checkRoundTrips(t, role, host, other) {
-  const { tcp, ...calls } = await host.call('timeCalls', { host: other.ips[0], port: PORT });
-  const times = Object.entries(calls);
-  const shown = times.map(([name, ms]) => `${name} ${Math.round(ms)} ms`).join(', ');
-  t.diagnostic(`${role}, with a round trip of ${Math.round(tcp)} ms: ${shown}`);
-  assert.ok(tcp > 0.95 * ROUND_TRIP_MS, 'the link has no delay');
-  // Disks and load only add time, so a count is rounded up only when it is nearly whole.
-  const counts = times.map(([name, ms]) => [name, Math.floor(ms / ROUND_TRIP_MS + 0.1)]);
-  assert.deepEqual(Object.fromEntries(counts), ROUND_TRIPS[role], `${role}: ${shown}`);
+  let times;
+  const shown = () => `${role}, in ms: ${JSON.stringify(times)}`;
+  // The first write also opens a session.
+  await host.call('write');
+  await eventually(shown, async () => {
+    times = await host.call('timeCalls', { host: other.ips[0], port: PORT });
+    const counts = Object.entries(times).map(([name, ms]) => [name, roundTripsIn(ms)]);
+    return isDeepStrictEqual(Object.fromEntries(counts), { tcp: 1, ...ROUND_TRIPS[role] });
+  });
+  t.diagnostic(shown());
 }
+
+/** The delay of the link may be a little short. */
+const roundTripsIn = (ms) => Math.floor(ms / ROUND_TRIP_MS + 0.1);
 
 async function threeRegions(network, t) {
   const link = { roundTripMs: ROUND_TRIP_MS };
