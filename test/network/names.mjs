@@ -22,8 +22,7 @@ async function deadFirstServer(network, t) {
   for (const host of services) await host.call('timeOwnLookups');
   await Promise.all([
     startPeer(restarted, nodes, byName).then(() => lead(restarted)),
-    // The first lookup of a new client alone takes its default timeout.
-    late.call('connect', { endpoints, requestTimeout: '30s' }).then(() => late.call('write')),
+    late.call('connect', { endpoints }).then(() => late.call('write')),
   ]);
   await leader.killPrograms();
   await outlast(t, app);
