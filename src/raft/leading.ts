@@ -102,7 +102,7 @@ export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
 
 /**
  * Resends a snapshot chunk that was lost or could not be read. Each retry after a timeout doubles
- * the timeout, since duplicates of a chunk that is still in transit would saturate a slow link.
+ * the timeout, since the chunk may still be in transit on a slow link.
  */
 function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   const { state } = progress;

@@ -3,7 +3,7 @@
  *
  * - `probe`: the leader does not know where the logs diverge, and sends one append at a time.
  * - `replicate`: the logs match before `next`. Appends are pipelined, within the in-flight limits.
- * - `snapshot`: the entries that the follower needs are compacted. Chunks are sent one at a time.
+ * - `snapshot`: the entries that the follower needs are compacted. The node streams a snapshot.
  */
 import { ApplyDelay } from './apply-delay.ts';
 import { logIndex } from './entry.ts';
@@ -29,7 +29,8 @@ export interface ReplicateState {
 export interface SnapshotState {
   readonly type: 'snapshot';
   readonly snapshot: SnapshotMeta;
-  offset: number;
+  /** The offset that the follower has requested last. The node may have sent beyond it. */
+  readonly offset: number;
   /**
    * The state of the current chunk. `idle`: it may be requested. `reading`: the node reads it from
    * the store. `waiting`: it was sent, and awaits a response. `resting`: reading or sending it
@@ -117,8 +118,8 @@ export class Progress {
     this.lastAdvanceTick = tick;
   }
 
-  becomeSnapshot(snapshot: SnapshotMeta, tick: number): void {
-    const state = { snapshot, offset: 0, step: 'idle', stepTick: tick, backoff: 1 } as const;
+  becomeSnapshot(snapshot: SnapshotMeta, tick: number, offset: number = 0): void {
+    const state = { snapshot, offset, step: 'idle', stepTick: tick, backoff: 1 } as const;
     this.state = { type: 'snapshot', ...state };
     this.inflight.reset();
   }

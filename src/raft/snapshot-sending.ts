@@ -19,8 +19,8 @@ export function startSnapshot(core: Core, to: NodeId, progress: Progress): void 
 }
 
 /**
- * Asks the node to read and send the next chunk, unless a chunk is outstanding or the follower has
- * not responded for an election timeout.
+ * Asks the node to send from the acknowledged offset on, unless it was asked already or the
+ * follower has not responded for an election timeout.
  */
 export function requestSnapshotChunk(core: Core, to: NodeId, progress: Progress): void {
   const { state } = progress;
@@ -69,12 +69,8 @@ export function handleSnapshotChunkResponse(
   }
   const { state } = progress;
   if (state.type !== 'snapshot' || state.snapshot.index !== snapshotIndex) return;
-  if (state.step === 'idle' || state.step === 'reading') return;
-  // The response to a repeated chunk. If it sent the next chunk again, every later chunk would be
-  // repeated too, and a slow link would never catch up.
+  // The response to a repeated chunk must not cause another repetition.
   if (nextOffset === state.offset) return;
-  state.offset = nextOffset;
-  state.step = 'idle';
-  state.stepTick = core.tickCount;
+  progress.becomeSnapshot(state.snapshot, core.tickCount, nextOffset);
   role.replicationDue = true;
 }

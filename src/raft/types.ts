@@ -293,7 +293,7 @@ export interface FetchRequest {
   readonly maxBytes: number;
 }
 
-/** Asks the node to read this chunk of a snapshot, and to send it as a `snapshotChunkRequest`. */
+/** Asks the node to send a snapshot from `offset` on. The follower has the bytes before it. */
 export interface SnapshotReadRequest {
   readonly to: NodeId;
   readonly term: Term;

@@ -7,6 +7,7 @@ import type { LogStore } from '../../src/log-store/index.ts';
 import type { Runtime } from '../../src/node/runtime/runtime.ts';
 import { SnapshotReceiver } from '../../src/node/snapshots/snapshot-receiver.ts';
 import { SnapshotSender } from '../../src/node/snapshots/snapshot-sender.ts';
+import { StateRepair } from '../../src/node/snapshots/state-repair.ts';
 import type { Raft, SnapshotChunkRequest, SnapshotMeta } from '../../src/raft/index.ts';
 import type { SnapshotReadRequest } from '../../src/raft/index.ts';
 import type { Transport } from '../../src/transport/index.ts';
@@ -88,7 +89,7 @@ test('[NODE-28] a chunk that is repeated or early is not stored, in any phase', 
   assert.deepEqual(await chunk(5, 1), ['5 wants 2']);
   assert.deepEqual(await chunk(5, 2), []);
   assert.deepEqual(await chunk(5, 2), []);
-  assert.deepEqual(await chunk(5, 1), ['5 wants 0']);
+  assert.deepEqual(await chunk(5, 1), ['5 wants 2']);
   assert.deepEqual(await sync(), ['5 saved abc', '5 complete']);
   assert.deepEqual(await chunk(5, 2), ['5 wants 0']);
 });
@@ -138,6 +139,8 @@ function sending() {
   const want = (offset: number, index = 5): void =>
     sender.wanted({ to: 'b', term: 1, snapshot: metaOf(index), offset } as SnapshotReadRequest);
   return {
+    scene,
+    sender,
     state,
     want: (...offsets: number[]) => scene.after(0, () => offsets.forEach((one) => want(one))),
     wantOther: () => scene.after(0, () => want(0, 4)),
@@ -149,7 +152,7 @@ test('[NODE-23] a chunk waits for space in its stream; an idle transfer is close
   const { state, want, tick } = sending();
   assert.deepEqual(await want(0), ['0']);
   state.isReady = false;
-  assert.deepEqual([await want(1), await tick(30), await want(2)], [[], [], ['1 failed']]);
+  assert.deepEqual([await want(1), await tick(30), await want(2)], [[], [], []]);
   state.isReady = true;
   assert.deepEqual([await tick(1), await tick(1), await tick(30)], [['2 last'], [], ['closed']]);
 });
@@ -165,4 +168,21 @@ test('[NODE-23] only the newest request of the present term gets its chunk', asy
     Object.assign(state, { term: 1, role: 'leader' });
     assert.deepEqual(await tick(0), []);
   }
+});
+
+test('[NODE-980] a diverged follower that asks again does not restart its stream', async () => {
+  const { scene, sender, state } = sending();
+  const parts = {
+    raft: { ...state, snapshot: metaOf(5), snapshotIndex: 5 },
+    saver: { canRefresh: true },
+    applier: { index: 5 },
+    snapshotSender: sender,
+    sender: { send: () => {} },
+  };
+  const repair = new StateRepair(scene.runtime, {} as never, parts as never);
+  const ask = (): void => repair.relief({ from: 'b', index: 4, isOffer: false } as never);
+  const response = { type: 'snapshotChunkResponse', from: 'b', snapshotIndex: 5, nextOffset: 1 };
+  assert.deepEqual(await scene.after(0, ask), ['0']);
+  assert.deepEqual(await scene.after(0, () => repair.received(response as never)), ['1']);
+  assert.deepEqual(await scene.after(1, ask), ['1']);
 });

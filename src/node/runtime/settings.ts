@@ -36,9 +36,9 @@ export interface NodeSettings {
   readonly heartbeatMs: number;
   /** The maximum size of the entries in one message to a follower. */
   readonly maxAppendBytes: number;
-  /** The maximum number of unacknowledged append messages to one follower. */
+  /** The maximum number of unacknowledged append messages or snapshot chunks to one follower. */
   readonly maxInflightMessages: number;
-  /** The maximum size of the unacknowledged entries sent to one follower. */
+  /** The maximum size of the unacknowledged entries or snapshot chunks sent to one follower. */
   readonly maxInflightBytes: number;
   /** The maximum size of the uncommitted commands in a leader's log. Further commands wait. */
   readonly maxUncommittedBytes: number;

@@ -60,9 +60,11 @@ interface Staging {
   readonly meta: SnapshotMeta;
   readonly feed: ChunkFeed;
   nextOffset: number;
+  /** The bytes that the store has taken. Only they are acknowledged, which bounds the feed. */
+  storedBytes: number;
   /** The last chunk has arrived, and the store is making the snapshot durable. */
   finishing: boolean;
-  /** The chunk whose response waits for the store. */
+  /** The newest chunk, while its response waits for the store. */
   pending: SnapshotChunkRequest | undefined;
 }
 
@@ -88,8 +90,9 @@ export class SnapshotReceiver {
     let staging = this.#staging;
     if (staging?.finishing === true) {
       // The store is already finishing a snapshot. The sender of a different one must start over.
-      if (isSame(staging.meta, chunk.snapshot) && chunk.last) staging.pending = chunk;
-      else this.#correct(chunk, 0);
+      if (!isSame(staging.meta, chunk.snapshot)) this.#correct(chunk, 0);
+      else if (chunk.last) staging.pending = chunk;
+      else this.#correct(chunk, staging.storedBytes);
       return;
     }
     if (staging !== undefined && !isSame(staging.meta, chunk.snapshot)) {
@@ -98,7 +101,7 @@ export class SnapshotReceiver {
     }
     if (staging === undefined && chunk.offset === 0) staging = this.#begin(chunk.snapshot);
     if (staging === undefined || chunk.offset !== staging.nextOffset) {
-      this.#correct(chunk, staging?.nextOffset ?? 0);
+      this.#correct(chunk, staging?.storedBytes ?? 0);
       return;
     }
     this.#take(staging, chunk);
@@ -141,6 +144,7 @@ export class SnapshotReceiver {
       meta,
       feed,
       nextOffset: 0,
+      storedBytes: 0,
       finishing: false,
       pending: undefined,
     };
@@ -162,11 +166,12 @@ export class SnapshotReceiver {
       staging.feed.end(chunk.data);
       return;
     }
-    // The next chunk is requested once the store has taken this one.
     staging.feed.push(chunk.data, () => {
       this.#runtime.post(() => {
-        if (this.#staging !== staging || staging.pending !== chunk) return;
-        this.#conclude(staging, staging.nextOffset, false);
+        if (this.#staging !== staging) return;
+        if (staging.pending === chunk) staging.pending = undefined;
+        staging.storedBytes += chunk.data.length;
+        this.#respond(chunk, staging.storedBytes, false);
       });
     });
   }
@@ -174,7 +179,7 @@ export class SnapshotReceiver {
   #saved(staging: Staging): void {
     if (this.#staging !== staging) return;
     this.#staging = undefined;
-    this.#conclude(staging, staging.nextOffset, true);
+    if (staging.pending !== undefined) this.#respond(staging.pending, staging.nextOffset, true);
     const { snapshotIndex, appliedIndex } = this.#raft.status();
     const { meta } = staging;
     const { environment } = this.#runtime;
@@ -194,12 +199,6 @@ export class SnapshotReceiver {
     this.#runtime.environment.log('warn', `${text}. ${remedy}`);
     // A store that fails once may fail again, so the retry is delayed.
     if (staging.pending !== undefined) this.#respondLater(staging.pending, 0);
-  }
-
-  #conclude(staging: Staging, nextOffset: number, complete: boolean): void {
-    const chunk = staging.pending;
-    staging.pending = undefined;
-    if (chunk !== undefined) this.#respond(chunk, nextOffset, complete);
   }
 
   #abandon(reason: string): void {

@@ -1,24 +1,34 @@
-/** Sends chunks of this node's snapshot to followers that need it. */
+/** Streams this node's snapshot to followers, from the offset that each has acknowledged. */
 import { messageOf } from '../../base/index.ts';
 import type { LogStore, SnapshotReader } from '../../log-store/index.ts';
 import type { NodeId, Raft, SnapshotMeta, SnapshotReadRequest } from '../../raft/index.ts';
+import type { SnapshotChunkRequest } from '../../raft/index.ts';
 import type { Transport } from '../../transport/index.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { ChunkWindow } from './chunk-window.ts';
 
 /**
  * The transfer to one follower. Its reader stays open, so that a newer snapshot does not interrupt
  * it.
  */
 interface Transfer {
-  readonly to: NodeId;
   reader: SnapshotReader | undefined;
-  /** The chunk that is to be sent next. */
-  request: SnapshotReadRequest | undefined;
-  /** Whether the chunk is being read from the store. */
+  /** The newest request. The chunks in flight begin at its offset. */
+  request: SnapshotReadRequest;
+  window: ChunkWindow;
+  /**
+   * `streaming`: chunks fill the window. `probing`: a response is overdue, so the first byte in
+   * flight is to be repeated. A follower that lacks it requests the second, which restarts the
+   * stream there. `halted`: nothing is sent until the next request.
+   */
+  phase: 'streaming' | 'probing' | 'halted';
+  /** Whether a chunk is being read from the store. */
   reading: boolean;
   usedAt: number;
 }
+
+type Chunk = Pick<SnapshotChunkRequest, 'offset' | 'data' | 'last'>;
 
 /** A transfer without requests is closed after this many election timeouts. */
 const IDLE_TIMEOUTS = 20;
@@ -38,15 +48,19 @@ export class SnapshotSender {
   }
 
   wanted(request: SnapshotReadRequest): void {
-    const { to } = request;
-    let transfer = this.#transfers.get(to);
-    if (transfer === undefined) {
-      transfer = { to, reader: undefined, request: undefined, reading: false, usedAt: 0 };
-      this.#transfers.set(to, transfer);
-    }
-    if (transfer.request !== undefined && !transfer.reading) this.#fail(transfer);
-    transfer.request = request;
-    transfer.usedAt = this.#runtime.environment.now();
+    const { to, term, snapshot, offset } = request;
+    const usedAt = this.#runtime.environment.now();
+    const start = { window: new ChunkWindow(this.#runtime.settings), phase: 'streaming' } as const;
+    const fresh = { ...start, request, usedAt, reader: undefined, reading: false };
+    const transfer: Transfer = this.#transfers.get(to) ?? fresh;
+    const { request: before, window } = transfer;
+    const continues = before.term === term && isSame(before.snapshot, snapshot);
+    if (continues && window.acknowledge(offset, usedAt)) transfer.phase = 'streaming';
+    else if (continues && before.offset === offset) {
+      transfer.phase = window.end === undefined ? 'streaming' : 'probing';
+    } else Object.assign(transfer, start);
+    this.#transfers.set(to, Object.assign(transfer, { request, usedAt }));
+    if (!isOwed(transfer)) this.#raft.snapshotChunkSent(request, 'sent');
     this.#advance(transfer);
   }
 
@@ -57,7 +71,7 @@ export class SnapshotSender {
     const idleSince = environment.now() - IDLE_TIMEOUTS * settings.electionTimeoutMs;
     for (const transfer of this.#transfers.values()) {
       this.#advance(transfer);
-      if (transfer.request === undefined && transfer.usedAt < idleSince) this.#close(transfer);
+      if (!isOwed(transfer) && transfer.usedAt < idleSince) this.#close(transfer);
     }
   }
 
@@ -65,31 +79,34 @@ export class SnapshotSender {
     for (const transfer of this.#transfers.values()) this.#close(transfer);
   }
 
-  #advance(transfer: Transfer): void {
-    const { request } = transfer;
-    if (request === undefined || transfer.reading) return;
-    if (request.term !== this.#raft.term || this.#raft.role !== 'leader') {
-      transfer.request = undefined;
-      return;
-    }
-    if (!this.#transport.snapshotReady(transfer.to)) return;
-    transfer.reading = true;
-    settle(
-      this.#runtime,
-      this.#read(transfer, request),
-      (chunk) => this.#send(transfer, request, chunk),
-      (error) => this.#unreadable(transfer, error),
-    );
+  /** Whether a chunk is due. Halts a transfer that belongs to an earlier leadership. */
+  #isDue(transfer: Transfer): boolean {
+    const { term, role } = this.#raft;
+    if (transfer.request.term !== term || role !== 'leader') transfer.phase = 'halted';
+    return transfer.phase === 'streaming' ? !transfer.window.isFull : transfer.phase === 'probing';
   }
 
-  async #read(
-    transfer: Transfer,
-    request: SnapshotReadRequest,
-  ): Promise<{ readonly data: Uint8Array; readonly last: boolean }> {
+  #advance(transfer: Transfer): void {
+    const { request, window, phase, reading } = transfer;
+    if (reading || !this.#isDue(transfer) || !this.#transport.snapshotReady(request.to)) return;
+    transfer.reading = true;
+    const onChunk = (chunk: Chunk): void => {
+      transfer.reading = false;
+      // A request that arrived during the read may have made the chunk obsolete.
+      const isCurrent = transfer.window === window && transfer.phase === phase;
+      if (isCurrent && this.#isDue(transfer)) this.#send(transfer, chunk);
+      this.#advance(transfer);
+    };
+    settle(this.#runtime, this.#read(transfer), onChunk, (e) => this.#unreadable(transfer, e));
+  }
+
+  async #read(transfer: Transfer): Promise<Chunk> {
+    const { request, window, phase } = transfer;
+    const offset = phase === 'probing' ? request.offset : (window.end ?? request.offset);
     const reader = await this.#readerFor(transfer, request.snapshot);
-    const { snapshotChunkBytes } = this.#runtime.settings;
-    const data = await reader.read(request.offset, snapshotChunkBytes);
-    return { data, last: request.offset + data.length >= reader.size };
+    const maxBytes = phase === 'probing' ? 1 : window.lengthAt(offset, reader.size);
+    const data = await reader.read(offset, maxBytes);
+    return { offset, data, last: offset + data.length >= reader.size };
   }
 
   async #readerFor(transfer: Transfer, wanted: SnapshotMeta): Promise<SnapshotReader> {
@@ -105,35 +122,16 @@ export class SnapshotSender {
     return transfer.reader;
   }
 
-  #send(
-    transfer: Transfer,
-    request: SnapshotReadRequest,
-    chunk: { readonly data: Uint8Array; readonly last: boolean },
-  ): void {
-    transfer.reading = false;
-    // A newer request arrived while this chunk was being read. Drop the chunk, and serve that
-    // request.
-    if (transfer.request !== request) {
-      this.#advance(transfer);
-      return;
-    }
-    transfer.request = undefined;
-    if (request.term !== this.#raft.term || this.#raft.role !== 'leader') return;
-    const { to, term, snapshot, offset } = request;
-    const from = this.#runtime.id;
-    this.#runtime.instruments.sent.add('snapshotChunkRequest');
-    this.#transport.send({
-      type: 'snapshotChunkRequest',
-      from,
-      to,
-      term,
-      snapshot,
-      offset,
-      data: chunk.data,
-      last: chunk.last,
-    });
+  #send(transfer: Transfer, chunk: Chunk): void {
+    const { id: from, instruments, environment } = this.#runtime;
+    const { request, window, phase } = transfer;
+    instruments.sent.add('snapshotChunkRequest');
+    this.#transport.send({ type: 'snapshotChunkRequest', from, ...request, ...chunk });
     this.#raft.snapshotChunkSent(request, 'sent');
-    if (offset === 0 || chunk.last) this.#report(request, chunk.last);
+    transfer.phase = 'streaming';
+    if (phase === 'probing') return;
+    window.sent(chunk.last ? Infinity : chunk.offset + chunk.data.length, environment.now());
+    if (chunk.offset === 0 || chunk.last) this.#report(request, chunk.last);
   }
 
   #report({ to, snapshot }: SnapshotReadRequest, isWhole: boolean): void {
@@ -146,22 +144,18 @@ export class SnapshotSender {
   #unreadable(transfer: Transfer, error: unknown): void {
     transfer.reading = false;
     const text =
-      `snapshot chunk for ${transfer.to} cannot be read: ${messageOf(error)}` +
+      `snapshot chunk for ${transfer.request.to} cannot be read: ${messageOf(error)}` +
       ". The transfer is retried; if this repeats, check this node's disk";
     this.#runtime.environment.log('warn', text);
     // Drop the reader: it is invalid if the store was reopened.
     this.#closeReader(transfer);
-    this.#fail(transfer);
-  }
-
-  #fail(transfer: Transfer): void {
-    const { request } = transfer;
-    transfer.request = undefined;
-    if (request !== undefined) this.#raft.snapshotChunkSent(request, 'failed');
+    transfer.phase = 'halted';
+    this.#raft.snapshotChunkSent(transfer.request, 'failed');
   }
 
   #close(transfer: Transfer): void {
-    this.#transfers.delete(transfer.to);
+    transfer.phase = 'halted';
+    this.#transfers.delete(transfer.request.to);
     this.#closeReader(transfer);
   }
 
@@ -171,6 +165,11 @@ export class SnapshotSender {
     // Ignore a failure to close: the reader is no longer needed.
     reader?.close().catch(() => {});
   }
+}
+
+/** Whether the newest request still waits for its chunk to be sent. */
+function isOwed({ phase, window }: Transfer): boolean {
+  return phase === 'streaming' ? window.end === undefined : phase === 'probing';
 }
 
 function isSame(a: SnapshotMeta, b: SnapshotMeta): boolean {

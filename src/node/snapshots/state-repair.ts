@@ -47,7 +47,7 @@ export class StateRepair {
   /** On the leader: the lowest index of a snapshot that is fresh enough for each follower. */
   readonly #freshFrom = new Map<NodeId, number>();
   /** On the leader: the snapshots that diverged followers receive. Raft does not track them. */
-  readonly #requested = new Map<NodeId, SnapshotMeta>();
+  readonly #requested = new Map<NodeId, SnapshotReadRequest>();
   /** On the leader: the followers that have asked, with the index of the state that each got. */
   readonly #repaired = new Map<NodeId, number>();
   /** The end of the log when this leader began to hand over, and how long it waits. */
@@ -161,7 +161,9 @@ export class StateRepair {
     } else if (saver.canRefresh) {
       this.#repaired.set(from, 0);
       this.#send(from, index, true);
-      if (raft.snapshotIndex > index) this.#sendChunk(from, raft.snapshot!, 0);
+      const begun = this.#requested.get(from);
+      const offset = begun?.snapshot.index === raft.snapshotIndex ? begun.offset : 0;
+      if (raft.snapshotIndex > index) this.#sendFrom(from, raft.snapshot!, offset);
       else if (applier.index > index) saver.refresh();
       else if (raft.lastIndex === index) raft.mark(new Uint8Array(0), clock.stamp());
     }
@@ -185,10 +187,10 @@ export class StateRepair {
       this.#hold(false);
     } else if (message.type === 'snapshotChunkResponse') {
       const { from, snapshotIndex, nextOffset, installed } = message;
-      const snapshot = this.#requested.get(from);
+      const snapshot = this.#requested.get(from)?.snapshot;
       if (installed && this.#repaired.has(from)) this.#repaired.set(from, snapshotIndex);
       if (installed) for (const map of [this.#freshFrom, this.#requested]) map.delete(from);
-      else if (snapshot?.index === snapshotIndex) this.#sendChunk(from, snapshot, nextOffset);
+      else if (snapshot?.index === snapshotIndex) this.#sendFrom(from, snapshot, nextOffset);
     }
   }
 
@@ -219,8 +221,9 @@ export class StateRepair {
     if (to !== from) this.#node.sender.send({ type: 'relief', from, to, index, isOffer });
   }
 
-  #sendChunk(to: NodeId, snapshot: SnapshotMeta, offset: number): void {
-    this.#requested.set(to, snapshot);
-    this.#node.snapshotSender.wanted({ to, term: this.#node.raft.term, snapshot, offset });
+  #sendFrom(to: NodeId, snapshot: SnapshotMeta, offset: number): void {
+    const request = { to, term: this.#node.raft.term, snapshot, offset };
+    this.#requested.set(to, request);
+    this.#node.snapshotSender.wanted(request);
   }
 }

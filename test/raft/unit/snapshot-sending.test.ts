@@ -140,3 +140,19 @@ test('[RAFT-112] the response to a repeated part does not repeat the next one', 
   raft.snapshotChunkSent(respond()[0]!, 'sent');
   assert.deepEqual(respond(), []);
 });
+
+test('[RAFT-112] the last of several responses counts, and resets the timeout', () => {
+  const { raft, outputs } = leaderWithSnapshot();
+  const afterTimeout = (request: SnapshotReadRequest): SnapshotReadRequest[] => {
+    raft.snapshotChunkSent(request, 'sent');
+    return Array.from({ length: ELECTION_TICKS + 2 }, () => readsOf(heartbeat(raft))).flat();
+  };
+  raft.snapshotChunkSent(afterTimeout(readsOf(outputs)[0]!)[0]!, 'sent');
+  for (const nextOffset of [10, 20]) {
+    const position = { snapshotIndex: at(4), nextOffset, installed: false };
+    raft.step({ type: 'snapshotChunkResponse', from: C, to: A, term: raft.term, ...position });
+  }
+  const [next] = readsOf(drain(raft));
+  assert.equal(next?.offset, 20);
+  assert.deepEqual(afterTimeout(next), [next]);
+});
