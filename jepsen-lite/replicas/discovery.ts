@@ -8,6 +8,9 @@ export class Discovery {
   fault: DiscoveryFault | undefined = undefined;
   /** The address for which discovery fails once it has listed it. */
   blind: string | undefined = undefined;
+  /** Returns records of another service, which replace the first result for a replica. */
+  strays: () => readonly string[] | undefined = () => undefined;
+  readonly #hasAsked = new WeakSet<SimulatedProcess>();
   readonly #fleet: FleetView;
   readonly #hasSeenItself = new WeakSet<SimulatedProcess>();
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
@@ -35,7 +38,9 @@ export class Discovery {
         world.wake();
         if (fault === 'fails') reject(new Error('the name service fails'));
         if (fault === 'fails' || fault === 'hangs') return;
-        const addresses = fault === 'empty' ? [] : this.#result();
+        const strays = from === '' || this.#hasAsked.has(asker) ? undefined : this.strays();
+        if (from !== '') this.#hasAsked.add(asker);
+        const addresses = fault === 'empty' ? [] : (strays ?? this.#result());
         for (const address of addresses) this.#returnedAt.set(address, world.now);
         if (addresses.includes(from)) this.#hasSeenItself.add(asker);
         resolve(addresses);

@@ -94,6 +94,11 @@ class ReplicaRun {
     if (size > 0) {
       const other = new Fleet(fleet.site, { ...fleet.scenario, size, fillMs: 0 }, 'n');
       [fleet.neighbor, other.neighbor] = [other, fleet];
+      // A new replica follows the majority of its records, which reused addresses rarely reach.
+      fleet.discovery.strays = () => {
+        const leader = other.all().find(({ view }) => view.mayLead);
+        return leader && fleet.all().some(({ isReady }) => isReady) ? [leader.address] : undefined;
+      };
       this.#neighbor = Object.assign(new Orchestrator(other), { size, surge: 1 });
     }
     fleet.onReady = (replica) => this.#checkReady(replica);
