@@ -1,6 +1,7 @@
 /** All families of rows, in the order in which they run. */
 import { closedGets, closedPuts } from './closed.ts';
 import { cold } from './cold.ts';
+import { distant } from './distant.ts';
 import { embeddedGets, embeddedPuts } from './embedded.ts';
 import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
@@ -42,6 +43,7 @@ export const FAMILIES: readonly Family[] = [
   recovery,
   failover,
   slowDisk,
+  distant,
   weakerGets,
   mixed,
   transaction,

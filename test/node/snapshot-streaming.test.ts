@@ -90,7 +90,7 @@ for (const megabytesPerSecond of [0.4, 0.1, 0.02]) {
 }
 
 for (const [fault, delays] of Object.entries({ lost: [], repeated: [0, 300], overtaken: [200] })) {
-  test(`[NODE-982] a ${fault} chunk costs at most a window and a few seconds`, async () => {
+  test(`[NODE-982] a chunk that is ${fault} costs at most a window`, async () => {
     const copies = (nth: number): number[] => (nth % 100 === 1 ? delays : [0]);
     const { finish, chunks } = await transferOf(100, { ...FAR, copies });
     const { seconds, extraBytes } = await finish();
