@@ -91,8 +91,10 @@ for (const megabytesPerSecond of [0.4, 0.1, 0.02]) {
 
 for (const [fault, delays] of Object.entries({ lost: [], repeated: [0, 300], overtaken: [200] })) {
   test(`[NODE-982] a chunk that is ${fault} costs at most a window`, async () => {
-    const copies = (nth: number): number[] => (nth % 100 === 1 ? delays : [0]);
-    const { finish, chunks } = await transferOf(100, { ...FAR, copies });
+    const { finish, chunks } = await transferOf(100, {
+      ...FAR,
+      copies: (nth) => (nth % 100 === 1 ? delays : [0]),
+    });
     const { seconds, extraBytes } = await finish();
     const faults = Math.ceil(chunks.length / 100);
     assert.ok(extraBytes <= faults * WINDOW && seconds < 15, `${extraBytes} bytes, ${seconds} s`);
