@@ -10,6 +10,7 @@ const AREAS = [
   'RAFT',
   'LOG',
   'NET',
+  'DIAL',
   'NODE',
   'OWN',
   'SM',

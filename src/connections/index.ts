@@ -14,3 +14,4 @@ export type {
   HttpRequest,
   HttpResponse,
 } from './http-exchange.ts';
+export type { OpenPort } from './tracker.ts';

@@ -47,8 +47,6 @@ const SOCKET_OPTIONS = {
 
 /** A TCP or TLS port whose connections are tracked from the moment they are accepted. */
 export class Port {
-  /** For the tracker of each node, a function to call whenever the node's own port has opened. */
-  static readonly onOpen: WeakMap<ConnectionTracker, (port: Port) => void> = new WeakMap();
   /** The IP addresses on which the port listens. */
   readonly hosts: Set<string> = new Set();
   isStopped = false;
@@ -104,7 +102,7 @@ export class Port {
       const code = taken ? 'address-in-use' : 'invalid-argument';
       throw new HoldfastError(code, `${what}: ${reason}`, { cause: error });
     }
-    if (!isHttp) Port.onOpen.get(tracker)?.(this);
+    if (!isHttp) tracker.onPortOpen?.(this);
   }
 
   /** Listens on one more IP address. Resolves to false if it already does, or has stopped. */

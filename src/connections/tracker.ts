@@ -22,6 +22,13 @@ import { PacedRequests } from './paced-requests.ts';
 import { ResponseScheduler } from './response-scheduler.ts';
 import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts';
 
+/** A port that listens: see `Port`. */
+export interface OpenPort {
+  readonly hosts: ReadonlySet<string>;
+  readonly isStopped: boolean;
+  add(ip: string): Promise<boolean>;
+}
+
 const MAX_CHECK_INTERVAL_MS = 250;
 const MIN_CHECK_INTERVAL_MS = 5;
 const CHECKS_PER_DEADLINE = 8;
@@ -47,6 +54,8 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests = new PacedRequests();
+  /** Called whenever the node's own port has opened. */
+  onPortOpen: ((port: OpenPort) => void) | undefined = undefined;
   /** Called for each connection that presents an untrusted certificate. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
   readonly responses: ResponseScheduler;

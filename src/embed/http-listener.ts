@@ -1,5 +1,5 @@
 /** Opens the HTTP servers that a node's options ask for. */
-import { Port, type ConnectionTracker } from '../connections/index.ts';
+import type { ConnectionTracker } from '../connections/index.ts';
 import { hostOf, type HostAndPort } from '../wire/index.ts';
 import type {
   HttpApiOptions,
@@ -66,7 +66,7 @@ export async function openHttpListener(
   const own = { listen, advertise: options.peers[options.id] ?? advertise };
   const peers = async (): Promise<string[]> =>
     Object.values({ ...options.peers, ...options.routes });
-  Port.onOpen.set(connections, (opened) => listenAtOwnAddress(opened, own, peers, log));
+  connections.onPortOpen = (opened) => listenAtOwnAddress(opened, own, peers, log);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();

@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import type { Port } from '../connections/index.ts';
+import type { OpenPort } from '../connections/index.ts';
 import type { NodeLogger } from '../node/index.ts';
 import { setTimeout } from '../system/index.ts';
 import { isLocalhost, isLoopback, lookupHost, parseAddress } from '../wire/index.ts';
@@ -21,7 +21,7 @@ export interface OwnAddress {
  * It retries in the background, so that the start waits for none of the names in `nodes`.
  */
 export function listenAtOwnAddress(
-  port: Pick<Port, 'hosts' | 'isStopped' | 'add'>,
+  port: OpenPort,
   own: OwnAddress,
   nodes: () => Promise<readonly string[]>,
   log: NodeLogger['write'],

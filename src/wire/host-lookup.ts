@@ -69,8 +69,8 @@ export function prefetchHosts(addresses: readonly string[]): void {
   const names = addresses.flatMap((address) => hostOf(address) ?? []);
   const name = names.find((one) => isIP(one) === 0 && !hosts.has(one));
   if (name === undefined) return;
-  const next = (): void => prefetchHosts(addresses);
-  timers.setDeadline(PREFETCH_DELAY_MS, () => void hosts.resolve(name).then(next, next));
+  const goOn = (): void => prefetchHosts(addresses);
+  timers.setDeadline(PREFETCH_DELAY_MS, () => void hosts.resolve(name).then(goOn, goOn));
 }
 
 async function query(host: string): Promise<readonly string[]> {

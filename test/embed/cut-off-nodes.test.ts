@@ -34,7 +34,7 @@ async function startNodes(t: TestContext, inWorker = false) {
     for (const link of links.values()) link[Symbol.dispose]();
   });
   const [a, , c] = nodes as [HoldfastNode, HoldfastNode, HoldfastNode];
-  const leads = async () => a.status().role === 'leader' || void (await a.transfer('a'));
+  const leads = async () => a.status().role === 'leader' || (await a.transfer('a'), false);
   await until('a leads', leads, { retriesErrors: true });
   const cut = (...names: string[]) => {
     for (const [name, link] of links) link.isCut = names.includes(name);

@@ -28,8 +28,9 @@ async function bootstrap(route: (address: string) => string, settings = {}): Pro
     Holdfast.start({ id: 'a', peers, settings, routes: { b: route(b!) }, ...common(lines) }),
     Holdfast.start({ id: 'b', peers, settings, ...common(lines) }),
   ]);
-  const stop = () => Promise.all(nodes.map((node) => node.stop()));
-  await nodes[0].registry.put('key', 'value', { timeout: '60s' }).finally(stop);
+  await using first = nodes[0];
+  await using _second = nodes[1];
+  await first.registry.put('key', 'value', { timeout: '60s' });
   return lines.join('\n');
 }
 

@@ -51,7 +51,8 @@ test('[REPLICA-1] every known address must have responded, and lately', () => {
 });
 
 test('[DIAL-7] a long election timeout lets a bootstrap accept older responses', () => {
-  const aged = (ms: number) => ({ ...neighbor('c:1'), resultAtMs: NOW_MS - ms });
+  const other = neighbor('c:1');
+  const aged = (ms: number) => ({ ...other, resultAtMs: NOW_MS - ms });
   assert.deepEqual([400, 2_000, 60_000].map(slackMsOf), [0, 1_500, 4_000]);
   assert.equal(obstacle({ slackMs: 4_000 }, aged(6_500)), 'none');
   assert.match(obstacle({ slackMs: 4_000 }, aged(6_501)), /may exist at c:1/);

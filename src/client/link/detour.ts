@@ -28,7 +28,8 @@ export interface DetourOptions extends OtherNodes {
 
 type Phase =
   | { readonly type: 'home' | 'searching' | 'closed' }
-  | { readonly type: 'trying' | 'away'; readonly other: Connection };
+  | { readonly type: 'trying'; readonly other: Connection; readonly left: readonly string[] }
+  | { readonly type: 'away'; readonly other: Connection };
 
 /**
  * Carries the calls of a program through another node while its own node cannot reach the leader.
@@ -44,7 +45,6 @@ export class Detour {
   readonly #options: DetourOptions;
   #phase: Phase = { type: 'home' };
   #cancelCheck: (() => void) | undefined;
-  #attempts = 0;
 
   constructor(options: DetourOptions) {
     this.#options = options;
@@ -92,10 +92,11 @@ export class Detour {
     });
   }
 
-  #dial(addresses: readonly string[]): void {
+  #dial([address, ...left]: readonly string[]): void {
+    if (address === undefined) return this.#enter({ type: 'searching' });
     const other: Connection = new Connection({
       ...this.#options,
-      address: addresses[this.#attempts++ % addresses.length]!,
+      address,
       silenceMs: SILENCE_MS,
       events: {
         opened: () => undefined,
@@ -104,7 +105,7 @@ export class Detour {
         arrival: this.#options.arrival,
       },
     });
-    this.#enter({ type: 'trying', other });
+    this.#enter({ type: 'trying', other, left });
     other.connect();
   }
 
@@ -115,7 +116,7 @@ export class Detour {
   #probed(other: Connection, serves: boolean): void {
     const phase = this.#phase;
     if (!('other' in phase) || phase.other !== other) return;
-    if (!serves) this.#enter({ type: 'searching' });
+    if (!serves) this.#dial(phase.type === 'trying' ? phase.left : []);
     else if (phase.type === 'trying') this.#enter({ type: 'away', other });
   }
 }

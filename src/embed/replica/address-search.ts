@@ -4,7 +4,6 @@ import { HoldfastError, messageOf } from '../../base/index.ts';
 import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
 import { pause, WaitEnd } from '../../client/time/waiting.ts';
-import { Port } from '../../connections/index.ts';
 import type { Environment } from '../../node/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { formatAddress, isAnyInterface, isLoopback } from '../../wire/index.ts';
@@ -47,7 +46,7 @@ export async function openAtOwnAddress<T>(
   const openAt = async (own: OwnAddress): Promise<T> => {
     http.foundAddress(own.listen, own.advertise);
     const named = { ...own, listen: given.listen ?? own.advertise };
-    Port.onOpen.set(http.connections, (port) => listenAtOwnAddress(port, named, discovery, log));
+    http.connections.onPortOpen = (port) => listenAtOwnAddress(port, named, discovery, log);
     // A name stands for all its addresses. But `vacantAfterMs` has to see one that is on loopback.
     return await open(isLoopback(parseAddress(own.listen).host) ? own : named);
   };

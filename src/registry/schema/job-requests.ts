@@ -67,7 +67,7 @@ export function visitJobFields(value: unknown, table: FieldTable, visit: Visit):
     visit(typeof field === 'object' ? field[0] : field, String(name), holder);
     if (typeof field !== 'object') continue;
     const parts = field[1];
-    if (!Array.isArray(parts)) visitJobFields(part, parts as FieldTable, visit);
+    if (!Array.isArray(parts)) visitJobFields(part, parts, visit);
     else if (Array.isArray(part)) for (const item of part) visitJobFields(item, parts[0], visit);
   }
 }
