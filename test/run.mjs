@@ -143,6 +143,7 @@ const LONG = [
   'test/jepsen-lite/simulation-addresses.test.ts',
   'test/jepsen-lite/simulation-bounds.test.ts',
   'test/jepsen-lite/simulation-certificates.test.ts',
+  'test/jepsen-lite/simulation-dialing.test.ts',
   'test/jepsen-lite/simulation-etcd-watch.test.ts',
   'test/jepsen-lite/simulation-extremes.test.ts',
   'test/jepsen-lite/simulation-hash-trees.test.ts',

@@ -50,6 +50,10 @@ const SHARES = {
   lateMessages: 0.25,
   /** Responses to clients are lost or arrive twice, and clients retry their calls. */
   lostResponses: 0.25,
+  /** Nodes and clients dial host names, whose lookups are slow or fail. */
+  names: 0.1,
+  /** Nodes are cut off. Their programs take detours, and clients use a load balancer. */
+  cutOffNodes: 0.1,
 } as const;
 
 export type Extra = keyof typeof SHARES;
@@ -59,6 +63,12 @@ export type Extra = keyof typeof SHARES;
  * together with other faults.
  */
 export const REPEATS: readonly Extra[] = ['lateMessages', 'lostResponses'];
+
+/**
+ * The extras that change how processes connect. They come up together, and only in seeds that also
+ * choose their workloads, so that the seeds in users' tests keep their runs.
+ */
+const DIALING: ReadonlySet<Extra> = new Set<Extra>(['names', 'cutOffNodes']);
 
 export const EXTRAS = Object.keys(SHARES) as readonly Extra[];
 
@@ -70,7 +80,9 @@ const KNOWN_FAILING: ReadonlySet<Extra> = new Set<Extra>();
 
 /** The extras of a seed that also chooses its workloads: each comes up at regular intervals. */
 export function rotatedExtras(seed: number): readonly Extra[] {
-  const due = EXTRAS.filter((extra) => isDue(seed, extra, Math.floor(1 / SHARES[extra])));
+  const due = EXTRAS.filter((extra) =>
+    isDue(seed, DIALING.has(extra) ? 'dialing' : extra, Math.floor(1 / SHARES[extra])),
+  );
   return due.filter((extra) => !KNOWN_FAILING.has(extra));
 }
 
@@ -86,5 +98,5 @@ export function drawExtras(seed: number): readonly Extra[] {
   const drawn = EXTRAS.filter((extra) =>
     (REPEATS.includes(extra) ? ofRepeats : dice).chance(SHARES[extra]),
   );
-  return drawn.filter((extra) => !KNOWN_FAILING.has(extra));
+  return drawn.filter((extra) => !KNOWN_FAILING.has(extra) && !DIALING.has(extra));
 }

@@ -70,6 +70,15 @@ export interface SlowLinkFault extends Timed {
   readonly bytesPerMs?: number | undefined;
 }
 
+/** The lookups of all nodes and clients are slow, or fail. */
+export interface DnsFault extends Timed {
+  readonly type: 'dns';
+  /** How long each lookup takes. */
+  readonly delayMs: number;
+  /** Whether it then fails, as when no name server responds. */
+  readonly fails: boolean;
+}
+
 /** The process dies, and is restarted after `forMs`. */
 export interface CrashFault extends Timed {
   readonly type: 'crash';
@@ -341,6 +350,7 @@ export type SimulatedFault =
   | BackupFault
   | ReinstallFault
   | CertificateFault
+  | DnsFault
   | ClockLeapFault;
 
 export type Fault =

@@ -1,6 +1,7 @@
 /** Every planted bug, sorted by number. */
 import { callMutants } from './call-mutants.ts';
 import { clusterMutants } from './cluster-mutants.ts';
+import { dialingMutants } from './dialing-mutants.ts';
 import { electionMutants } from './election-mutants.ts';
 import { etcdMutants } from './etcd-mutants.ts';
 import { extremeMutants } from './extreme-mutants.ts';
@@ -35,6 +36,7 @@ const numbered = [
   ...extremeMutants,
   ...jobMutants,
   ...holdMutants,
+  ...dialingMutants,
   ...queueMutants,
   ...replicaMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));

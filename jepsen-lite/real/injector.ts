@@ -81,6 +81,7 @@ export class FaultInjector implements Injector {
       case 'backup':
       case 'copy':
       case 'certificate':
+      case 'dns':
       case 'frozenOwner':
       case 'holderPause':
       case 'move':

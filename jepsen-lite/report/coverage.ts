@@ -11,6 +11,7 @@ export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
   partition: 'partitions',
   weather: 'bad network',
   slowLink: 'slow links',
+  dns: 'slow or failing lookups',
   crash: 'crashes',
   powerLoss: 'power loss of all machines',
   pause: 'pauses',

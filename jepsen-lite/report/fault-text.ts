@@ -10,6 +10,7 @@ export const FAULT_FAMILIES: Readonly<Record<Fault['type'], FaultFamily>> = {
   partition: 'network',
   weather: 'network',
   slowLink: 'network',
+  dns: 'network',
   crash: 'process',
   powerLoss: 'process',
   pause: 'process',
@@ -85,6 +86,8 @@ export function faultName(fault: Fault): string {
       return 'bad network';
     case 'slowLink':
       return `slow link ${fault.from} → ${fault.to}`;
+    case 'dns':
+      return fault.fails ? 'DNS fails' : 'slow DNS';
     case 'crash':
       return fault.power ? 'power lost' : 'crash';
     case 'powerLoss':
@@ -160,6 +163,8 @@ export function faultDetail(fault: Fault): string {
         .join(', ');
     case 'slowLink':
       return `${fault.delayMs} ms late${fault.bytesPerMs ? `, ${fault.bytesPerMs} B/ms` : ''}`;
+    case 'dns':
+      return `${fault.delayMs} ms a lookup`;
     case 'crash':
       return fault.whilePending ? 'during a write' : '';
     case 'disk':

@@ -55,6 +55,13 @@ export interface ConnectionHost {
   readonly login?: number | undefined;
   /** Whether the welcome includes the cluster id, which a login's proof needs. */
   readonly namesCluster?: boolean;
+  /**
+   * Whether the node's first notice, with the members and the level, always follows the welcome, as
+   * over TCP. Otherwise it may overtake the welcome, and the client then ignores the members.
+   */
+  readonly isWelcomeFirst?: boolean;
+  /** Whether a partition blocks the way to this node, or back. Absent if none ever does. */
+  readonly isCut?: (node: string, toNode: boolean) => boolean;
 }
 
 /**
@@ -107,9 +114,14 @@ export class ClientConnection implements Channel {
       if (this.#host.respondsAt(this.#address)) this.reset('connection refused');
       return;
     }
+    if (this.#isCut(node, true) || this.#isCut(node, false)) return;
     this.#node = node;
     this.#host.opened(this);
     node.incarnation.run(() => this.#accept(node));
+  }
+
+  #isCut({ id }: SimulatedNode, toNode: boolean): boolean {
+    return this.#host.isCut?.(id, toNode) === true;
   }
 
   #accept(node: SimulatedNode): void {
@@ -119,18 +131,21 @@ export class ClientConnection implements Channel {
     this.#toNode = new ClientStream({
       ...common,
       receiver: node.incarnation,
+      isCut: () => this.#isCut(node, true),
       frame: ({ head }) => this.#channel?.send(decodeRequest(head)),
       broken: (reason) => this.#broken(reason),
     } satisfies StreamOptions);
     this.#toClient = new ClientStream({
       ...common,
       receiver: this.#incarnation,
+      isCut: () => this.#isCut(node, false),
       frame: ({ head }) => this.#events.response(decodeResponse(head)),
       broken: (reason) => this.#broken(reason),
     });
-    this.silence(this.#silentUntilMs);
+    const welcomeAtMs = Math.max(this.#silentUntilMs, world.now + latencyMs());
+    this.silence(this.#host.isWelcomeFirst === true ? welcomeAtMs : this.#silentUntilMs);
     const { leaderAddress = '', clusterId } = node.raft.status();
-    world.at(Math.max(this.#silentUntilMs, world.now + latencyMs()), () => {
+    world.at(welcomeAtMs, () => {
       this.#incarnation.run(() => this.#opened(node.id, leaderAddress, clusterId));
     });
     const events = {
@@ -151,6 +166,7 @@ export class ClientConnection implements Channel {
       undefined,
       this.#host.namesCluster === true ? clusterId : undefined,
     );
+    if (this.#host.isWelcomeFirst === true) return;
     this.#events.response({ type: 'leader', id: 0, address: leaderAddress });
   }
 

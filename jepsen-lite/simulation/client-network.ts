@@ -1,7 +1,8 @@
 /** The clients of a run, their connections, and the faults that hit them. */
 import type { Channel, Response } from '../../src/protocol/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
-import type { EndpointEvents } from '../../src/client/link/link.ts';
+import { Endpoints } from '../../src/client/link/endpoints.ts';
+import type { EndpointEvents, OpenEndpoint } from '../../src/client/link/link.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
@@ -14,12 +15,25 @@ import {
   type LinkedRegistry,
 } from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
+import { BALANCER, Balancer } from './dialing/balancer.ts';
+import { fromNode, othersOf, type SimulatedOthers } from './dialing/detours.ts';
 import type { HolderPauses } from './holder-pauses.ts';
 import { LateCommands } from './late-commands.ts';
 import { AFTER_WAKING_MS, Clock, SimulatedProcess } from './process-clock.ts';
 import { randomByTime } from './random.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { RetrySafety, type SentPart } from './retry-safety.ts';
+
+/**
+ * How a client reaches the cluster: at the addresses of its nodes, only through a load balancer, or
+ * at one node with detours, like that node's own program.
+ */
+export type Route = 'direct' | 'balancer' | 'detours';
+
+interface ProcessLink extends Partial<Pick<ClientParts, 'connectTimeoutMs' | 'silenceMs'>> {
+  /** The only node that the process calls. Without it, the process takes its machine's route. */
+  readonly only?: string | undefined;
+}
 
 export interface SimulatedClient {
   readonly incarnation: SimulatedProcess;
@@ -38,23 +52,20 @@ export interface SimulatedClient {
    * if `asProgram`.
    */
   readonly openTo: (id: string, events: EndpointEvents, asProgram: boolean) => Channel;
-  /**
-   * Connects another process on this client's machine, whose network faults it shares. With `only`
-   * it calls that node, and otherwise it follows the leader.
-   */
+  /** Connects another process on this client's machine, whose network faults it shares. */
   readonly connect: (
     process: SimulatedProcess,
     options: RegistryOptions,
-    only?: string,
+    link: ProcessLink,
   ) => ProcessClient;
+  /** Returns the detours of a program on the node `id`; undefined if the run has none. */
+  readonly othersOf: (id: string, process: SimulatedProcess) => SimulatedOthers | undefined;
 }
 
 interface ProcessClient extends LinkedRegistry {
   /** Closes its connections, as the end of its process does. */
   readonly disconnect: () => void;
 }
-
-type OpenFrom = (address: string, events: EndpointEvents, process?: SimulatedProcess) => Channel;
 
 const SESSION_COMMANDS: ReadonlySet<string> = new Set(['openSession', 'closeSession']);
 
@@ -81,21 +92,39 @@ export class ClientNetwork {
     return this.#clients.length;
   }
 
+  get #hasRoutes(): boolean {
+    return this.#cluster.configuration.extras?.includes('cutOffNodes') === true;
+  }
+
+  /** Adds a client of a workload. The configuration decides how it reaches these nodes. */
+  addForWorkload(nodes: readonly string[]): SimulatedClient {
+    const { size: number } = this;
+    const isPinned = this.#cluster.configuration.pinnedClients[number];
+    const own = [nodes[number % nodes.length]!];
+    if (!this.#hasRoutes || isPinned === undefined) return this.add(isPinned ? own : nodes);
+    return isPinned || number % 2 === 0 ? this.add(own, 'detours') : this.add(nodes, 'balancer');
+  }
+
   /** Adds a client that connects to these nodes. */
-  add(nodes: readonly string[]): SimulatedClient {
-    const client = this.#create(`client-${this.#clients.length}`, nodes, this.holderPauses);
+  add(nodes: readonly string[], route: Route = 'direct'): SimulatedClient {
+    const client = this.#create(`client-${this.#clients.length}`, nodes, route, this.holderPauses);
     this.#clients.push(client);
     return client;
   }
 
   /** Adds an unnumbered client, which client faults never hit. */
-  addBeside(name: string, nodes: readonly string[]): SimulatedClient {
-    const client = this.#create(name, nodes);
+  addBeside(name: string, nodes: readonly string[], route: Route = 'direct'): SimulatedClient {
+    const client = this.#create(name, nodes, route);
     this.#beside.push(client);
     return client;
   }
 
-  #create(name: string, nodes: readonly string[], pauses?: HolderPauses): SimulatedClient {
+  #create(
+    name: string,
+    nodes: readonly string[],
+    route: Route,
+    pauses?: HolderPauses,
+  ): SimulatedClient {
     const cluster = this.#cluster;
     const { seed, world } = cluster;
     const random = randomByTime(seed, name, () => world.now);
@@ -106,29 +135,21 @@ export class ClientNetwork {
       connections,
       randomByTime(seed, `connections of ${name}`, () => world.now),
     );
-    const again = randomByTime(seed, `late commands of ${name}`, () => world.now);
-    const hasLate = cluster.configuration.extras?.includes('lateCommands') === true;
-    const retrySafety = new RetrySafety(cluster.violations);
-    this.#sent.set(name, retrySafety);
-    const retries = {
-      retrySafety,
-      faultOf: (response: Response, sent?: readonly SentPart[]) =>
-        this.#interrupt(client, response, sent) ?? this.#faultOf(response),
-      ...(hasLate && { lateCommands: () => new LateCommands(cluster, again, retrySafety) }),
-    };
-    const open: OpenFrom = (address, events, process = incarnation) => {
-      const connection = new ClientConnection(
-        { ...host, ...retries, login: client.login },
-        process,
-        address,
-        events,
-      );
-      if (client.silentUntilMs > cluster.world.now) connection.silence(client.silentUntilMs);
-      return connection;
-    };
-    const options = cluster.configuration.client;
-    const parts = { incarnation, open, options, holder: pauses?.eventsOf(incarnation) };
-    const registry = simulatedRegistry({ ...this.#linkTo(nodes), ...parts });
+    const faultOf: ConnectionHost['faultOf'] = (response, sent) =>
+      this.#interrupt(client, response, sent) ?? this.#faultOf(response);
+    const checked = { ...host, ...this.#retryChecks(name), faultOf };
+    const balancer = route === 'balancer' ? new Balancer(cluster, name) : undefined;
+    const opener = (from: ConnectionHost, process: SimulatedProcess, via?: Balancer) =>
+      this.#opener(() => client, from, process, via);
+    const detours = (id: string, process: SimulatedProcess, from: ConnectionHost) =>
+      othersOf(cluster, id, opener(fromNode(cluster, id, from), process));
+    const registry = simulatedRegistry({
+      ...this.#linkTo(balancer ?? nodes, incarnation),
+      open: opener(checked, incarnation, balancer),
+      others: route === 'detours' ? detours(nodes[0]!, incarnation, checked) : undefined,
+      options: cluster.configuration.client,
+      holder: pauses?.eventsOf(incarnation),
+    });
     const client: SimulatedClient = {
       incarnation,
       registry,
@@ -136,7 +157,15 @@ export class ClientNetwork {
       silentUntilMs: 0,
       interruption: undefined,
       login: undefined,
-      connect: (process, own, only) => this.#connect(process, own, open, only),
+      connect: (process, options, { only, ...timeouts }) => {
+        const via = only === undefined ? balancer : undefined;
+        const ids = only === undefined ? [...cluster.initialMembers.keys()] : [only];
+        const link = { ...this.#linkTo(via ?? ids, process), ...timeouts };
+        return processClient({ ...link, options, open: opener(checked, process, via) });
+      },
+      // The checks of retries would miss the commands that a program sends to its own node.
+      othersOf: (id, process) =>
+        this.#hasRoutes ? detours(id, process, { ...host, faultOf }) : undefined,
       openTo: (id, events, asProgram) => {
         const login = asProgram ? undefined : GUEST;
         const { address } = cluster.at(id);
@@ -151,32 +180,50 @@ export class ClientNetwork {
     return client;
   }
 
-  #linkTo(nodes: readonly string[]): Omit<ClientParts, 'incarnation' | 'open' | 'options'> {
-    const { electionTimeoutMs = 1_000 } = this.#cluster.configuration.settings;
+  #retryChecks(name: string): Pick<ConnectionHost, 'retrySafety' | 'lateCommands'> {
+    const cluster = this.#cluster;
+    const again = randomByTime(cluster.seed, `late commands of ${name}`, () => cluster.world.now);
+    const hasLate = cluster.configuration.extras?.includes('lateCommands') === true;
+    const retrySafety = new RetrySafety(cluster.violations);
+    this.#sent.set(name, retrySafety);
     return {
-      endpoints: nodes.map((id) => this.#cluster.at(id).address),
-      connectTimeoutMs: electionTimeoutMs,
-      silenceMs: 2 * electionTimeoutMs,
+      retrySafety,
+      ...(hasLate && { lateCommands: () => new LateCommands(cluster, again, retrySafety) }),
     };
   }
 
-  #connect(
-    incarnation: SimulatedProcess,
-    options: RegistryOptions,
-    from: OpenFrom,
-    only?: string,
-  ): ProcessClient {
-    const channels: Channel[] = [];
-    const open = (address: string, events: EndpointEvents): Channel => {
-      channels.push(from(address, events, incarnation));
-      return channels.at(-1)!;
+  #opener(
+    client: () => SimulatedClient,
+    host: ConnectionHost,
+    process: SimulatedProcess,
+    balancer: Balancer | undefined,
+  ): OpenEndpoint {
+    const { world, network } = this.#cluster;
+    return (name, events) => {
+      const dial = (address: string): Channel => {
+        const { login, silentUntilMs } = client();
+        const target = balancer?.route(address) ?? address;
+        const connection = new ClientConnection({ ...host, login }, process, target, events);
+        if (silentUntilMs > world.now) connection.silence(silentUntilMs);
+        return connection;
+      };
+      return network.dns?.open(process, name, events, dial) ?? dial(name);
     };
-    const link = this.#linkTo(
-      only === undefined ? [...this.#cluster.initialMembers.keys()] : [only],
-    );
+  }
+
+  #linkTo(
+    to: readonly string[] | Balancer,
+    incarnation: SimulatedProcess,
+  ): Omit<ClientParts, 'open' | 'options'> {
+    const { electionTimeoutMs = 1_000 } = this.#cluster.configuration.settings;
     return {
-      ...linkedRegistry({ ...link, incarnation, open, options }),
-      disconnect: () => channels.forEach((channel) => channel.close()),
+      incarnation,
+      endpoints:
+        to instanceof Balancer
+          ? new Endpoints([BALANCER], incarnation)
+          : to.map((id) => this.#cluster.at(id).address),
+      connectTimeoutMs: electionTimeoutMs,
+      silenceMs: 2 * electionTimeoutMs,
     };
   }
 
@@ -212,6 +259,7 @@ export class ClientNetwork {
     return {
       world,
       random,
+      isWelcomeFirst: this.#hasRoutes || network.dns !== undefined,
       latencyMs: () => network.latencyMs(random),
       nodeAt: (address) => {
         const node = hostAt(address)?.node;
@@ -267,6 +315,18 @@ export class ClientNetwork {
       else connection.damage(how);
     }
   }
+}
+
+function processClient(parts: ClientParts): ProcessClient {
+  const channels: Channel[] = [];
+  const open: OpenEndpoint = (address, events) => {
+    channels.push(parts.open(address, events));
+    return channels.at(-1)!;
+  };
+  return {
+    ...linkedRegistry({ ...parts, open }),
+    disconnect: () => channels.forEach((channel) => channel.close()),
+  };
 }
 
 /** Delays all traffic of the client's machine until `untilMs`. */

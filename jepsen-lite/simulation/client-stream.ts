@@ -10,11 +10,15 @@ import type { World } from './world.ts';
 /** A fault for the next frame: `frame` cuts it short, and `corrupt` flips one of its bits. */
 export type FrameFault = 'frame' | 'corrupt';
 
+const RETRANSMIT_MS = 200;
+
 export interface StreamOptions {
   readonly world: World;
   readonly random: () => number;
   readonly latencyMs: () => number;
   readonly receiver: SimulatedProcess;
+  /** Whether a partition holds the bytes back now. */
+  readonly isCut?: () => boolean;
   readonly frame: (frame: Frame) => void;
   /** Called when the stream has ended, with the reason. */
   readonly broken: (reason: string) => void;
@@ -27,6 +31,8 @@ export class ClientStream {
   readonly #decoder = new FrameDecoder({ maxFrameBytes: Number.MAX_SAFE_INTEGER });
   #lastArrivalMs = 0;
   #isOver = false;
+  /** The arrivals that a partition has held back, in their order. */
+  readonly #held: (() => void)[] = [];
   fault: FrameFault | undefined = undefined;
   /** Nothing arrives before this time. */
   silentUntilMs = 0;
@@ -56,12 +62,19 @@ export class ClientStream {
 
   /** Runs `arrive` at the receiver, after everything that was sent before. */
   #carry(arrive: () => void): void {
-    const { world, latencyMs, receiver } = this.#options;
+    const { world, latencyMs } = this.#options;
     const at = Math.max(this.#lastArrivalMs, this.silentUntilMs, world.now + latencyMs());
     this.#lastArrivalMs = at;
     world.at(at, () => {
-      if (!this.#isOver) receiver.run(() => this.#isOver || arrive());
+      if (this.#held.push(arrive) === 1) this.#deliver();
     });
+  }
+
+  #deliver(): void {
+    const { world, receiver, isCut } = this.#options;
+    if (this.#isOver) return;
+    if (isCut?.() === true) return world.after(RETRANSMIT_MS, () => this.#deliver());
+    for (const arrive of this.#held.splice(0)) receiver.run(() => this.#isOver || arrive());
   }
 
   #receive(bytes: Uint8Array, isDamaged: boolean): void {

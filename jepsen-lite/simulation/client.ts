@@ -1,5 +1,6 @@
 /** A client of a simulated cluster: the real network client, on virtual time. */
 import { RetryingLink } from '../../src/client/link/retrying-link.ts';
+import type { OtherNodes } from '../../src/client/link/detour.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
@@ -14,6 +15,8 @@ export interface ClientParts {
   /** The addresses of the nodes. If there is only one, the client expects it to forward calls. */
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
+  /** The nodes to use while the only endpoint is cut off from the leader. */
+  readonly others?: OtherNodes | undefined;
   readonly options: RegistryOptions;
   readonly connectTimeoutMs: number;
   /** While requests are pending, a connection without data for this long is considered broken. */
@@ -41,6 +44,7 @@ export function linkedRegistry(parts: ClientParts): LinkedRegistry {
     open,
     environment: incarnation,
     followLeader: endpoints instanceof Endpoints || endpoints.length > 1,
+    others: parts.others,
     maxInFlight: settings.maxInFlight,
     connectTimeoutMs,
     silenceMs,

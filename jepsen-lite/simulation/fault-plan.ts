@@ -5,6 +5,7 @@ import { drawApplyFaults } from '../faults/failing-apply.ts';
 import { drawBackups } from '../faults/backups.ts';
 import { drawCertificateFaults } from '../faults/certificates.ts';
 import { drawCopies } from '../faults/copies.ts';
+import { drawCutOffNodes, drawDnsFaults } from '../faults/dialing.ts';
 import { drawFaults } from '../faults/draw-faults.ts';
 import { REPEATS } from '../faults/extras.ts';
 import type { Fault } from '../faults/fault.ts';
@@ -111,6 +112,8 @@ function drawOfExtras(
   if (extras.includes('slowLinks')) {
     faults.push(...drawSlowLinks(random('slowLinks'), targets));
   }
+  if (extras.includes('names')) faults.push(...drawDnsFaults(random('names'), targets));
+  if (extras.includes('cutOffNodes')) faults.push(...drawCutOffNodes(random('cut off'), targets));
   if (extras.some((extra) => REPEATS.includes(extra))) {
     faults.push(...drawLeaderChanges(random('leader changes'), targets));
   }

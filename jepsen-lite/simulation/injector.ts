@@ -13,6 +13,7 @@ import type {
   ClientCutFault,
   ClockLeapFault,
   DirectedLink,
+  DnsFault,
   Fault,
   HolderPauseFault,
   MembershipFault,
@@ -153,6 +154,8 @@ export class FaultInjector {
         return this.#addNoise(fault);
       case 'slowLink':
         return this.#slowLink(fault);
+      case 'dns':
+        return this.#breakDns(fault);
       case 'powerLoss':
         return this.#powerLoss();
       case 'clientPause':
@@ -203,6 +206,14 @@ export class FaultInjector {
     network.noise = fault;
     const evidence = rising(NO_MESSAGE_HIT, () => network.noiseHits);
     return { targets: this.#names(), undo: () => (network.noise = undefined), evidence };
+  }
+
+  #breakDns(fault: DnsFault): Effect {
+    const { dns } = this.#cluster.network;
+    if (dns === undefined) return nothing('the run lacks the extra names');
+    dns.fault = fault;
+    const evidence = rising('it hit no lookup', () => dns.hits);
+    return { targets: this.#names(), undo: () => (dns.fault = undefined), evidence };
   }
 
   #cutClient(fault: ClientCutFault): Effect {

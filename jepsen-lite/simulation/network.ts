@@ -5,6 +5,7 @@ import { isSameStore } from '../../src/transport/duplicate-node.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { WeatherFault } from '../faults/fault.ts';
 import type { CertificateCheck } from './certificates.ts';
+import type { SimulatedDns } from './dialing/dns.ts';
 import { decodeMessage, encodeMessage, withFlippedBit } from './frame-bytes.ts';
 import { LateMessages } from './late-messages.ts';
 import type { SentMessage } from './message-log.ts';
@@ -133,6 +134,8 @@ export class SimulatedNetwork {
    * target, when the link is free.
    */
   uplinks: Map<string, Map<string, number>> | undefined = undefined;
+  /** Undefined if nodes and clients dial without lookups. */
+  dns: SimulatedDns | undefined = undefined;
   #noise = NO_NOISE;
   /**
    * By link, how many messages and handshakes a cut has stopped, and how many messages were slowed
@@ -220,6 +223,7 @@ export class SimulatedNetwork {
     this.#cuts.clear();
     this.#slow.clear();
     this.#narrow.clear();
+    if (this.dns !== undefined) this.dns.fault = undefined;
     this.#noise = NO_NOISE;
   }
 

@@ -11,6 +11,9 @@ import type {
   NetworkNode,
 } from './network.ts';
 
+/** The default connect timeout of the TCP transport, which includes the lookup. */
+const CONNECT_TIMEOUT_MS = 2_000;
+
 /** A node's connection to one peer. */
 export class PeerLink implements Link {
   #session: LinkSession | undefined = undefined;
@@ -99,9 +102,27 @@ export class PeerLink implements Link {
   /** Returns a callback that connects, unless a newer attempt has begun by then. */
   #attemptNow(): () => void {
     const attempt = this.#attempt;
-    return () => {
-      if (attempt === this.#attempt) this.#connect();
+    const connect = (failure?: string): void => {
+      if (attempt === this.#attempt) this.#connect(failure);
     };
+    return () => {
+      if (attempt === this.#attempt && !this.#closed) this.#lookUp(connect);
+    };
+  }
+
+  /** Calls `done` once, with a reason if the peer's name was not resolved in time. */
+  #lookUp(done: (failure?: string) => void): void {
+    const [{ dns }, { incarnation }] = [this.#network, this.#owner];
+    if (dns === undefined) return done();
+    let isLate = false;
+    const cancel = incarnation.setTimer(CONNECT_TIMEOUT_MS, () => {
+      isLate = true;
+      done('no response from DNS');
+    });
+    dns.resolve(incarnation, this.address, (result) => {
+      cancel();
+      if (!isLate) done('reason' in result ? result.reason : undefined);
+    });
   }
 
   /** Rejects one of two processes that run on one store; see `src/transport/duplicate-node.ts`. */
@@ -126,9 +147,9 @@ export class PeerLink implements Link {
     this.#owner.incarnation.setTimer(this.#network.options.retryMs, this.#attemptNow());
   }
 
-  #connect(): void {
+  #connect(lookupFailure: string | undefined): void {
     if (this.#closed) return;
-    const reason = this.#handshake();
+    const reason = lookupFailure ?? this.#handshake();
     if (reason !== undefined) {
       this.#leave();
       this.#retry();

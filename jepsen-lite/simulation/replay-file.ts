@@ -115,6 +115,7 @@ const fault: z.ZodType<Fault> = z.discriminatedUnion('type', [
     ...onNode,
     how: z.enum(['demote', 'remove', 'join']),
   }),
+  z.object({ type: z.literal('dns'), ...timed, delayMs: ms, fails: z.boolean() }),
   z.object({ type: z.literal('move'), ...onNode }),
   z.object({ type: z.literal('apply'), ...onNode }),
   z.object({ type: z.literal('fullMemory'), ...timed }),

@@ -8,6 +8,7 @@ import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/wor
 import { ClientNetwork, type SimulatedClient } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
 import { drawConfiguration, type Configuration, type RunOverrides } from './configuration.ts';
+import { DialingTrial } from './dialing/trial.ts';
 import { tryEditedCode } from './edited-code-trial.ts';
 import { faultsOf } from './fault-plan.ts';
 import { FaultInjector } from './injector.ts';
@@ -179,6 +180,7 @@ class SimulationRun {
         if (hasBootstrapFaults) void this.#beginWithSetup(one);
         else this.#begin(one);
       }
+      this.#programs.areDrillsOver = !hasBootstrapFaults;
       this.#injector.begin(this.#schedule.faults);
       await this.#cluster.world.runUntil(this.#cluster.world.now + faultsMs, this.#isOver);
       this.#programs.areActive = false;
@@ -195,6 +197,7 @@ class SimulationRun {
     await this.#phase('finish', async () => {
       await this.#finish();
       await this.#afterWorkload?.(this.#cluster);
+      await new DialingTrial(this.#cluster, this.#clients).run();
       await trySlowRead(this.#cluster);
       await new RestartTrial(this.#cluster, this.#clients).run();
       await this.#operator.restores.run(this.#useRestored);
@@ -283,9 +286,7 @@ class SimulationRun {
   }
 
   #addClient(): SimulatedClient {
-    const [number, names] = [this.#clients.size, this.#initialMembers];
-    const isPinned = this.#schedule.configuration.pinnedClients[number] === true;
-    return this.#clients.add(isPinned ? [names[number % names.length]!] : names);
+    return this.#clients.addForWorkload(this.#initialMembers);
   }
 
   #newContext({

@@ -63,6 +63,18 @@ export const SITUATIONS = {
   addressChanged: 'a node came back at another address',
   certificateRenewed: 'a node got a new certificate',
   movedTogether: 'a node moved before all knew where another had moved',
+  lookupLate: 'a lookup ended after its client had given up the connection',
+  lookupQueued: 'a lookup waited for a thread',
+  lastGoodAddress: 'a name was dialed at its last good address after a failed lookup',
+  balancerRepeated: 'a load balancer led a client to the same node again',
+  balancerChanged: 'a load balancer led a client to another node',
+  detourWrite: 'a write took a detour through another member',
+  detourRenewal: 'a renewal or another query of the leader took a detour',
+  detourWatch: 'a watch took a detour',
+  detourEnded: 'a detour ended while the own node had a leader',
+  cutFromLeaderOutlasted: 'a program kept its lock and watch while cut off from the leader',
+  isolationOutlasted: 'a client of a load balancer kept its lock and watch without its node',
+  dnsOutlasted: 'clients kept their locks and watches while DNS was slow and dead',
 } as const;
 
 export type Situation = keyof typeof SITUATIONS;

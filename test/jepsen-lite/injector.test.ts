@@ -83,6 +83,7 @@ const FAULTS: Readonly<Record<Fault['type'], readonly Fault[]>> = {
   // These have their own tests.
   holderPause: [],
   move: [],
+  dns: [],
   copy: [],
   certificate: [],
   frozenOwner: [{ type: 'frozenOwner', ...when, node }],

@@ -1,6 +1,7 @@
 /** Starts the programs of a run. Each node hosts one program at a time. */
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import type { ProgramKind } from '../../checkers/callers/records.ts';
+import { bothDirections } from '../../faults/partition-links.ts';
 import { onlyKinds } from '../../faults/simulated-groups.ts';
 import type {
   Interruption,
@@ -17,10 +18,14 @@ import { stateBudgetOf } from '../state-budget.ts';
 import { SimulatedProgram, type NodeFaults, type ProgramParts } from './program.ts';
 
 const MAX_RESTART_MS = 200;
+/** With the extra `cutOffNodes`, the share of programs with a node that must take a detour. */
+const CUT_OFF = 0.9;
 
 export class ProgramLauncher implements NodeFaults {
   /** True until the run's faults end. After that, programs bring no faults of their own. */
   areActive = false;
+  /** Drills need their programs as they ask for them. */
+  areDrillsOver = false;
   readonly #cluster: SimulatedCluster;
   readonly #operator: Operator;
   readonly #dice: RandomSource;
@@ -76,13 +81,38 @@ export class ProgramLauncher implements NodeFaults {
         onEnd === undefined && !incarnation.standsStill && this.#suits(id, setup),
     );
     if (free.length === 0) return undefined;
+    const node = this.#dice.pick(free);
+    const isCutOff = this.#cutOffSoon(node.id);
     return await this.#launch({
-      kind,
+      kind: isCutOff ? 'embedded' : kind,
+      // With one node cut off, frequent restarts of the others would leave no majority.
+      sparesNode: isCutOff,
       client,
-      node: this.#dice.pick(free),
+      node,
       options: setup.options,
       isHasty: setup.isHasty,
     });
+  }
+
+  /**
+   * Returns whether the node is chosen to lose its link to the leader for a few seconds. Programs
+   * have short lives, so the run's own partitions would rarely make one take a detour.
+   */
+  #cutOffSoon(id: string): boolean {
+    const { configuration, network, world } = this.#cluster;
+    if (configuration.extras?.includes('cutOffNodes') !== true) return false;
+    if (!this.areActive || !this.areDrillsOver || !this.#dice.chance(CUT_OFF)) return false;
+    world.after(this.#dice.magnitude(1, 1_000), () => {
+      const leader = this.#cluster.leader()?.id ?? id;
+      if (!this.areActive || leader === id || network.hasCuts) return;
+      const links = bothDirections([id], [leader]);
+      world.logged(`${world.now.toFixed(1)} FAULT ${id} is cut off from ${leader}`);
+      for (const link of links) network.cut(...link);
+      world.after(this.#dice.between(1_500, 4_000), () => {
+        if (this.areActive) for (const link of links) network.heal(...link);
+      });
+    });
+    return true;
   }
 
   async #connect(client: SimulatedClient, setup: ProgramSetup): Promise<Program | undefined> {

@@ -4,6 +4,7 @@
  */
 import { HoldfastError, type StopPlan } from '../../../src/base/index.ts';
 import { embeddedRegistry } from '../../../src/client/embedded.ts';
+import type { OtherNodes } from '../../../src/client/link/detour.ts';
 import type { RegistrySettings } from '../../../src/client/values/settings.ts';
 import { ClientNode, type ClientNodeEnvironment } from '../../../src/embed/client-node.ts';
 import { Leaderships, type LeadingNode } from '../../../src/embed/leaderships.ts';
@@ -34,6 +35,8 @@ export interface HostedParts {
   readonly thread: ProgramThread;
   readonly settings: RegistrySettings;
   readonly connect: ClientNodeEnvironment['connect'];
+  /** The members to use while the node is cut off from the leader. */
+  readonly others?: OtherNodes | undefined;
   /** Asks the leader to transfer its leadership. Returns false if that is not possible now. */
   readonly transfer: () => boolean;
 }
@@ -42,7 +45,7 @@ export interface HostedParts {
  * Opens in-process channels to the node. Their events may settle promises. Once faults have ended,
  * a node outlives its program, whose client must then get nothing more.
  */
-export function channelsTo({ node, thread }: HostedParts): OpenChannel {
+export function channelsTo({ node, thread }: Pick<HostedParts, 'node' | 'thread'>): OpenChannel {
   const { world } = thread;
   return (events) =>
     node.openChannel!({
@@ -88,6 +91,7 @@ export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
     environment: thread,
     settings,
     tls: undefined,
+    ...(parts.others && { others: parts.others }),
   });
   let onStopped!: (why: undefined) => void;
   const effects = new LocalMachines(notSimulated, leaderships, notSimulated, thread.timers);

@@ -40,6 +40,8 @@ export interface ProgramParts {
   /** The only node that its network client calls. */
   readonly only?: string | undefined;
   readonly isHasty?: boolean | undefined;
+  /** Whether its node keeps running when it exits. */
+  readonly sparesNode?: boolean;
 }
 
 export class SimulatedProgram implements Program {
@@ -100,7 +102,9 @@ export class SimulatedProgram implements Program {
     const transfer = (): boolean => faults.transfer();
     if (!hasWorker(kind)) {
       node.onEnd = () => this.#end();
-      const parts = { node, thread: program, settings, connect, transfer };
+      const others = this.#parts.client.othersOf(node.id, program);
+      this.#atEnd.push(() => others?.channels.forEach((channel) => channel.close()));
+      const parts = { node, thread: program, settings, connect, transfer, others };
       return kind === 'replica' ? new MemberReplica(parts) : embeddedNode(parts);
     }
     const thread = this.#newThread(`Worker of ${name}`, () => node.incarnation);
@@ -142,7 +146,7 @@ export class SimulatedProgram implements Program {
   /** Returns a network client with the members that a `ClientNode` uses for locks. */
   #connect(thread: ProgramThread): NodeBoundClient {
     const { client: machine, options = OPTIONS, only } = this.#parts;
-    const { registry, link, disconnect } = machine.connect(thread, options, only);
+    const { registry, link, disconnect } = machine.connect(thread, options, { only });
     this.#atEnd.push(disconnect);
     const client: Pick<NodeBoundClient, 'registry' | 'jobs' | 'close' | 'nodeFailed'> = {
       registry,
@@ -198,9 +202,9 @@ export class SimulatedProgram implements Program {
   }
 
   exit(): void {
-    const { node, faults } = this.#parts;
+    const { node, faults, sparesNode } = this.#parts;
     this.leave();
-    if (node !== undefined) faults.endNode(node);
+    if (node !== undefined && sparesNode !== true) faults.endNode(node);
   }
 
   leave(): void {

@@ -1,0 +1,111 @@
+/** Bugs of lookups, and of clients whose node is cut off. */
+import type { Extra } from '../faults/extras.ts';
+import type { Mutant } from './mutant.ts';
+
+const CACHE = 'src/wire/host-cache.js';
+const QUEUE = 'src/wire/lookup-queue.js';
+const DETOUR = 'src/client/link/detour.js';
+const LINK = 'src/client/link/retrying-link.js';
+
+const ofNames: readonly Mutant[] = [
+  {
+    id: 'lookup-dropped',
+    breaks: 'the result of a lookup that outlasts a connect timeout is dropped',
+    file: QUEUE,
+    text: 'this.#timers.setDeadline(KEEP_MS, forget);',
+    replacement: "throw (forget(), new Error('the lookup took too long'));",
+  },
+  {
+    id: 'lookup-unshared',
+    breaks: 'each attempt to connect begins its own lookup',
+    file: CACHE,
+    text: 'host.pending ??= ',
+    replacement: 'host.pending = ',
+    also: [
+      { file: QUEUE, text: 'this.#shared.set(name, result);', replacement: '' },
+      { file: QUEUE, text: 'this.#known.add(name);', replacement: '' },
+    ],
+  },
+  {
+    id: 'lookup-parallel',
+    breaks: 'repeated lookups of different names fill the thread pool',
+    file: QUEUE,
+    text: 'this.idle.then(lookup)',
+    replacement: 'lookup()',
+  },
+  {
+    id: 'lookup-forgotten',
+    breaks: 'a failed lookup discards the last good addresses',
+    file: CACHE,
+    text: 'if (isUnknownName(error))',
+    replacement: '',
+  },
+  {
+    id: 'lookup-awaited',
+    breaks: 'the last good addresses are used only after a slow lookup has failed',
+    file: CACHE,
+    text: '() => resolve(lastGood)',
+    replacement: '() => {}',
+  },
+  {
+    id: 'lookup-once',
+    breaks: 'a name keeps its first addresses for ever',
+    file: CACHE,
+    text: 'host.lastGood = await',
+    replacement: 'host.lastGood ??= await',
+  },
+];
+
+const ofCutOffNodes: readonly Mutant[] = [
+  {
+    id: 'redial-none',
+    breaks: 'a client whose node is cut off does not dial its single endpoint again',
+    file: 'src/client/link/endpoints.js',
+    text: 'isShared ? REDIALS : 1',
+    replacement: '0',
+  },
+  {
+    id: 'redial-address',
+    breaks: 'a client takes all nodes behind one address for the same node',
+    file: 'src/client/link/connector.js',
+    text: 'this.#isSameNode(connection)',
+    replacement: 'this.#main?.address === connection.address',
+  },
+  {
+    id: 'detour-none',
+    breaks: 'the program of a node that is cut off from the leader uses no other member',
+    file: 'src/client/embedded.js',
+    text: 'others: options.others,',
+    replacement: '',
+  },
+  {
+    id: 'detour-watch',
+    breaks: 'watches stay on the own node during a detour',
+    file: LINK,
+    text: 'this.#detour?.connection ?? this.#connector.current',
+    replacement: 'this.#connector.current',
+  },
+  {
+    id: 'detour-first',
+    breaks: 'a detour tries only the first of the other members',
+    file: DETOUR,
+    text: 'this.#attempts++',
+    replacement: '0',
+  },
+  {
+    id: 'detour-endless',
+    breaks: 'a detour goes on after the own node has recovered',
+    file: DETOUR,
+    text: 'if (!isCutOff)',
+    replacement: "if (!isCutOff && this.#phase.type !== 'away')",
+  },
+];
+
+function withExtra(extra: Extra, bugs: readonly Mutant[]): Mutant[] {
+  return bugs.map((bug) => ({ ...bug, workload: 'register', nodes: 3, extras: [extra] }));
+}
+
+export const dialingMutants: readonly Mutant[] = [
+  ...withExtra('names', ofNames),
+  ...withExtra('cutOffNodes', ofCutOffNodes),
+];
