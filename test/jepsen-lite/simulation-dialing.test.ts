@@ -11,11 +11,13 @@ import type { Situation } from '../../jepsen-lite/simulation/sometimes.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_QUICK'] !== '1';
+/** Any seed would do. This one reaches the situations soon. */
+const FIRST_SEED = 11;
 const MAX_SEEDS = 20;
 
 /** Runs seeds until each situation has occurred, and returns the last run. */
 async function reach(overrides: RunOverrides, ...missing: Situation[]): Promise<SimulationResult> {
-  for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + MAX_SEEDS; seed++) {
     const result = await runSimulation({ seed, overrides: { nodes: 3, ...overrides } });
     const { record } = result;
     assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);
