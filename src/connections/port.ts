@@ -102,7 +102,7 @@ export class Port {
       const code = taken ? 'address-in-use' : 'invalid-argument';
       throw new HoldfastError(code, `${what}: ${reason}`, { cause: error });
     }
-    if (!isHttp) tracker.onPortOpen?.(this);
+    tracker.onPortOpen?.(this);
   }
 
   /** Listens on one more IP address. Resolves to false if it already does, or has stopped. */

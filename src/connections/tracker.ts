@@ -24,6 +24,7 @@ import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts
 
 /** A port that listens: see `Port`. */
 export interface OpenPort {
+  readonly address: string;
   readonly hosts: ReadonlySet<string>;
   readonly isStopped: boolean;
   add(ip: string): Promise<boolean>;
@@ -54,7 +55,7 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests = new PacedRequests();
-  /** Called whenever the node's own port has opened. */
+  /** Called whenever a port has opened. */
   onPortOpen: ((port: OpenPort) => void) | undefined = undefined;
   /** Called for each connection that presents an untrusted certificate. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;

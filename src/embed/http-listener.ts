@@ -14,11 +14,11 @@ import { trackConnections, type ServerOptions, type ServiceLimits } from '../ser
 import type { HttpHandler } from '../transport/index.ts';
 import { gateways } from './gateways.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
-import { listenAtOwnAddress } from './own-address.ts';
+import { awaitOwnName, listenAtOwnAddress } from './own-address.ts';
 
 type AddressOption = 'id' | 'listen' | 'advertise' | 'peers' | 'routes';
 
-export interface ListenerOptions extends Pick<ServerOptions, AddressOption | 'tls'> {
+export interface ListenerOptions extends Pick<ServerOptions, AddressOption | 'tls' | 'signal'> {
   readonly http?: boolean | Partial<HttpOptions>;
   readonly etcdVersion?: string;
   readonly settings?: { readonly electionTimeoutMs?: number };
@@ -62,11 +62,15 @@ export async function openHttpListener(
   const binding = httpBinding(options.http, listen);
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
   const names = hostsOf([listen, advertise]);
+  for (const host of hostsOf([listen || advertise])) await awaitOwnName(host, options.signal, log);
   const connections = trackConnections(log, limits, options.settings);
-  const own = { listen, advertise: options.peers[options.id] ?? advertise };
+  const advertised = options.peers[options.id] ?? advertise;
   const peers = async (): Promise<string[]> =>
     Object.values({ ...options.peers, ...options.routes });
-  connections.onPortOpen = (opened) => listenAtOwnAddress(opened, own, peers, log);
+  // A replica may not know its address yet.
+  connections.onPortOpen = (opened) =>
+    advertised &&
+    listenAtOwnAddress(opened, { listen: opened.address, advertise: advertised }, peers, log);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();

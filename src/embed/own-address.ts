@@ -2,18 +2,39 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
+import { systemClientEnvironment } from '../client/index.ts';
+import { pause, WaitEnd } from '../client/time/waiting.ts';
 import type { OpenPort } from '../connections/index.ts';
 import type { NodeLogger } from '../node/index.ts';
+import { checkNotAborted, startError } from '../server/lifecycle/start-error.ts';
 import { setTimeout } from '../system/index.ts';
 import { isLocalhost, isLoopback, lookupHost, parseAddress } from '../wire/index.ts';
 
 /** Debian and Ubuntu map a machine's own name to this address, without anybody asking for it. */
 const DEBIAN_OWN_IP = '127.0.1.1';
 const MAX_RETRY_MS = 10_000;
+const DNS_RETRY_MS = 1_000;
 
 export interface OwnAddress {
   readonly listen: string;
   readonly advertise: string;
+}
+
+/** Waits while DNS does not respond for a host to listen on. Listening reports any other error. */
+export async function awaitOwnName(
+  host: string,
+  signal: AbortSignal | undefined,
+  log: NodeLogger['write'],
+): Promise<void> {
+  for (let failures = 0; isIP(host) === 0; failures++) {
+    checkNotAborted(signal);
+    const end = new WaitEnd().onAbortOf(signal, () => startError(undefined, signal));
+    const outcome = lookupHost(host).catch(({ code }: NodeJS.ErrnoException) => code);
+    if ((await end.race(outcome).finally(() => end.dispose())) !== 'EAI_AGAIN') return;
+    const remedy = 'check the name servers, or set listen to an IP address';
+    if (failures === 0) log('warn', `this node waits until DNS responds for ${host}: ${remedy}`);
+    await pause(DNS_RETRY_MS, systemClientEnvironment, signal);
+  }
 }
 
 /**
@@ -33,7 +54,8 @@ export function listenAtOwnAddress(
   const why = isHidden
     ? `has its host name ${listen.host} on the loopback address ${[...port.hosts][0]}`
     : `listens on IPv4 only, but advertises ${own.advertise} on IPv6`;
-  const remedy = `Set listen to [::]:${listen.port}${isHidden ? ', or correct /etc/hosts' : ''}`;
+  const alternative = ` and advertise to ${own.advertise}, or correct /etc/hosts`;
+  const remedy = `Set listen to [::]:${listen.port}${isHidden ? alternative : ''}`;
   let hasWarned = false;
   const warn = (): void => {
     if (!hasWarned) log('warn', `this node ${why}, which other machines cannot reach. ${remedy}`);

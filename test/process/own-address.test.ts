@@ -31,6 +31,9 @@ const HOSTS = new Map([
 ]);
 
 async function lookup(host: string): Promise<dns.LookupAddress[]> {
+  if (host === 'down.test' && !HOSTS.has(host)) {
+    throw Object.assign(new Error('getaddrinfo EAI_AGAIN'), { code: 'EAI_AGAIN' });
+  }
   const found = isIP(host) === 0 ? HOSTS.get(host) : [host];
   if (found === undefined) throw new Error(`getaddrinfo ENOTFOUND ${host}`);
   return found.map((address) => ({ address, family: isIP(address) }));
@@ -181,4 +184,34 @@ void test('[NET-72] [::] serves IPv4 on a kernel without IPv6', async (t) => {
 void test('[NET-72] a client of [::] is recorded with its plain IPv4 address', () => {
   const socket = { remoteAddress: '::ffff:127.0.0.1', remotePort: 5 } as Socket;
   assert.equal(clientOn(socket).address, '127.0.0.1:5');
+});
+
+test('[DIAL-9] a start waits while DNS does not respond for its own name', async () => {
+  const [port, lines] = [await freePort(), [] as string[]];
+  const log = (_level: string, line: string) => void lines.push(line);
+  const start = (host: string, withinMs: number) => {
+    const [store, signal] = [new MemoryLogStore(), AbortSignal.timeout(withinMs)];
+    return Holdfast.start({ id: 'a', listen: `${host}:${port}`, store, log, signal });
+  };
+  await assert.rejects(start('mistyped.test', 20_000), { code: 'invalid-argument' });
+  const starting = start('down.test', 20_000);
+  await assert.rejects(start('down.test', 100), { code: 'aborted' });
+  assert.match(lines.join(), /waits until DNS responds for down\.test/);
+  HOSTS.set('down.test', ['127.0.0.1']);
+  await using node = await starting;
+  await node.registry.put('key', 'value');
+});
+
+test("[NET-70] a fixed peer's port for HTTP also gets past Debian's hosts file", async () => {
+  const [port, http, stop] = [await freePort(), await freePort(), new AbortController()];
+  const starting = Holdfast.start({
+    id: 'a',
+    peers: { a: `debian.test:${port}`, b: `other.test:${port}` },
+    http: { listen: `debian.test:${http}` },
+    store: new MemoryLogStore(),
+    log: () => {},
+    signal: stop.signal,
+  });
+  await until('the outward address', () => accepts(OUTWARD, http)).finally(() => stop.abort());
+  await assert.rejects(starting, { code: 'aborted' });
 });
