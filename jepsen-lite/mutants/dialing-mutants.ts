@@ -28,10 +28,10 @@ const ofNames: readonly Mutant[] = [
   },
   {
     id: 'lookup-parallel',
-    breaks: 'repeated lookups of different names fill the thread pool',
+    breaks: 'lookups of different names fill the thread pool',
     file: QUEUE,
-    text: 'this.idle.then(lookup)',
-    replacement: 'lookup()',
+    text: 'line.push(() => resolve(this.#start(name, lookup)));',
+    replacement: 'resolve(lookup());',
   },
   {
     id: 'lookup-forgotten',
@@ -89,15 +89,15 @@ const ofCutOffNodes: readonly Mutant[] = [
     id: 'detour-first',
     breaks: 'a detour tries only the first of the other members',
     file: DETOUR,
-    text: 'this.#attempts++',
-    replacement: '0',
+    text: 'phase.left',
+    replacement: '[]',
   },
   {
     id: 'detour-endless',
     breaks: 'a detour goes on after the own node has recovered',
     file: DETOUR,
-    text: 'if (!isCutOff)',
-    replacement: "if (!isCutOff && this.#phase.type !== 'away')",
+    text: 'if (!isCutOff(response))',
+    replacement: "if (!isCutOff(response) && this.#phase.type !== 'away')",
   },
 ];
 

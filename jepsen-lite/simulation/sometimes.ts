@@ -64,7 +64,6 @@ export const SITUATIONS = {
   certificateRenewed: 'a node got a new certificate',
   movedTogether: 'a node moved before all knew where another had moved',
   lookupLate: 'a lookup ended after its client had given up the connection',
-  lookupQueued: 'a lookup waited for a thread',
   lastGoodAddress: 'a name was dialed at its last good address after a failed lookup',
   balancerRepeated: 'a load balancer led a client to the same node again',
   balancerChanged: 'a load balancer led a client to another node',

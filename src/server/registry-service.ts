@@ -202,7 +202,7 @@ export class RegistryService {
     };
     const channel = new LocalChannel(this.#context, events, hooks, login, client);
     this.#admit(channel);
-    channel.notify(this.#leaderNotice());
+    if (this.#leaderAddress !== '') channel.notify(this.#leaderNotice());
     return channel;
   }
 

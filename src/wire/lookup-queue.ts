@@ -17,7 +17,7 @@ export type LookupTimers = Pick<TimerSource, 'setDeadline'>;
  * Limits the lookups in flight. Those of the system resolver cannot be cancelled, and Node.js runs
  * only two at once, including the service's own. So calls for one name share a lookup, and lookups
  * run one at a time. The first lookup of a name goes ahead of repeated ones, and starts beside
- * those that hang: a dead zone must not keep a new process from its other endpoints.
+ * one that hangs: a dead zone must not keep a new process from its other endpoints.
  */
 export class LookupQueue<Result> {
   readonly #timers: LookupTimers;
@@ -57,7 +57,7 @@ export class LookupQueue<Result> {
   }
 
   #next(): void {
-    if ([...this.#running.values()].includes('young')) return;
+    if (this.#running.size > 1 || [...this.#running.values()].includes('young')) return;
     const { first, repeated } = this.#waiting;
     (first.length > 0 || this.#running.size > 0 ? first : repeated).shift()?.();
   }

@@ -32,7 +32,6 @@ test('[JEPSEN-780] [JEPSEN-782] nodes and clients outlast slow and dead DNS', as
   const { record, schedule } = await reach(
     overrides,
     'lookupLate',
-    'lookupQueued',
     'lastGoodAddress',
     'dnsOutlasted',
   );

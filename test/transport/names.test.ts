@@ -61,7 +61,7 @@ test('[DIAL-1] a name has one lookup in flight, and lookups take turns', async (
 test('[DIAL-1] only a first lookup starts beside one that hangs', async () => {
   const { resolve, pending, respond, wait } = names();
   await Promise.all([resolve('known'), respond('address')]);
-  for (const name of ['dead', 'known', 'new']) void resolve(name);
+  for (const name of ['dead', 'known', 'new', 'third']) void resolve(name);
   assert.deepEqual(await pending(), ['dead']);
   wait();
   wait();

@@ -21,7 +21,7 @@ interface Run {
 
 const HEALTHY: DnsCondition = { delayMs: 0.5, fails: false };
 /** Node.js gives lookups half of the four threads of its pool. */
-export const LOOKUPS_AT_ONCE = 2;
+const LOOKUPS_AT_ONCE = 2;
 
 /** Each address of the simulation counts as a name, which by default resolves to itself. */
 export class SimulatedDns {
@@ -107,7 +107,6 @@ class LookupPool {
   readonly #query: (name: string) => Promise<readonly string[]>;
   readonly #known = new Set<string>();
   readonly #inFlight = new Set<string>();
-  readonly #waiting: (() => void)[] = [];
   /** The name in flight that was looked up before. */
   #repeated: string | undefined = undefined;
 
@@ -120,15 +119,13 @@ class LookupPool {
   async lookup(name: string): Promise<readonly string[]> {
     this.#admit(name);
     if (this.#inFlight.size > LOOKUPS_AT_ONCE) {
-      this.#run.sometimes.met('lookupQueued');
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+      this.#run.violations.report('lookups', `${this.#owner} has more lookups than threads`);
     }
     try {
       return await this.#query(name);
     } finally {
       this.#inFlight.delete(name);
       if (this.#repeated === name) this.#repeated = undefined;
-      this.#waiting.shift()?.();
     }
   }
 

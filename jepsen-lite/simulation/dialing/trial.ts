@@ -14,14 +14,11 @@ import { channelsTo } from '../programs/nodes.ts';
 import { ProgramThread } from '../programs/thread.ts';
 import { RandomSource, randomFor } from '../random.ts';
 import { BALANCER } from './balancer.ts';
-import { LOOKUPS_AT_ONCE, type SimulatedDns } from './dns.ts';
+import type { SimulatedDns } from './dns.ts';
 import { Witness } from './witness.ts';
 
-/**
- * A client may go unserved for this long, plus `BOUND_TIMEOUTS` election timeouts. The slowest case
- * is a node that still hears its leader: a write times out, and a detour takes two tries of 2 s.
- */
-const BOUND_MS = 9_000;
+/** A client may go unserved for this long, plus `BOUND_TIMEOUTS` election timeouts. */
+const BOUND_MS = 7_000;
 const BOUND_TIMEOUTS = 6;
 /** The defaults of clients, which suit election timeouts of up to a second. */
 const SESSION_TTL_MS = 15_000;
@@ -115,7 +112,7 @@ export class DialingTrial {
       this.#addClient('a new client', 'direct'),
       this.#addClient('a new client of the balancer', 'balancer'),
     ];
-    const lookupsMs = SLOW_LOOKUP_MS * Math.ceil(hosts.size / LOOKUPS_AT_ONCE);
+    const lookupsMs = SLOW_LOOKUP_MS * Math.max(1, hosts.size - 1);
     const areReady = (): boolean => this.#areReady() && this.#areConnected();
     await this.#expect('while DNS was slow', 'all connect', areReady, this.#boundMs + lookupsMs);
 

@@ -33,7 +33,7 @@ export interface ConnectorEvents {
   /** Called when all endpoints were tried without success. The connector keeps trying. */
   unreachable(): void;
   /** Called when the main connection's node reports that it knows no leader. */
-  leaderless?(connection: Connection): void;
+  leaderless?(): void;
   arrival(): void;
   /** Called while the transfer of a large value delays the other responses on the connection. */
   slow(connection: Connection): void;
@@ -177,7 +177,7 @@ export class Connector {
     if (this.#main === connection) {
       const now = this.#options.environment.now();
       this.#leaderlessSince = address === '' ? Math.min(this.#leaderlessSince, now) : Infinity;
-      if (address === '') this.#options.events.leaderless?.(connection);
+      if (address === '') this.#options.events.leaderless?.();
       else this.#foundLeader();
       this.#watchForLeader(connection, address === '');
     }

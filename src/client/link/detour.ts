@@ -7,6 +7,8 @@ import type { OpenEndpoint } from './link.ts';
 /** The time between two checks. Most elections end sooner, and so cause no detour. */
 const CHECK_MS = 1_000;
 const PROBE_TIMEOUT_MS = 1_000;
+/** How much later than another node the own one may begin to serve, as after an election. */
+const GRACE_MS = 500;
 /** Other errors, such as those of a removed or quarantined node, must reach its program. */
 const CUT_OFF_CODES = new Set(['no-leader', 'no-quorum', 'not-leader', 'timeout']);
 
@@ -21,13 +23,15 @@ export interface DetourOptions extends OtherNodes {
   readonly connectTimeoutMs: number;
   /** Returns the in-process connection to the program's own node. */
   readonly home: () => Connection | undefined;
+  /** Returns the age of the oldest pending call; negative if there is none. */
+  readonly waitedMs: () => number;
   readonly arrival: () => void;
   /** Called when `Detour.connection` has changed, with the connection that was in use before. */
   readonly moved: (from: Connection | undefined) => void;
 }
 
 type Phase =
-  | { readonly type: 'home' | 'searching' | 'closed' }
+  | { readonly type: 'home' | 'observing' | 'closed' }
   | { readonly type: 'trying'; readonly other: Connection; readonly left: readonly string[] }
   | { readonly type: 'away'; readonly other: Connection };
 
@@ -36,10 +40,11 @@ type Phase =
  * A linearizable read decides both ways, since it proves that a node has a leader and has caught
  * up.
  *
- *     home ──suspect──> searching ──own read fails──> trying ──other read succeeds──> away
- *                           ^───────────── the other node fails ──┴─────────────────────┘
+ *     home ──observe──> observing ──own read fails──> trying ──only the other serves──> away
+ *                           ^───────────── the other node fails ──┴───────────────────────────────┘
  *
- * A successful read at the own node leads from every phase to `home`.
+ * The own node is read only while it has no leader, a call is late, or a detour has begun. A
+ * successful read there leads from every phase to `home`.
  */
 export class Detour {
   readonly #options: DetourOptions;
@@ -55,11 +60,10 @@ export class Detour {
     return this.#phase.type === 'away' ? this.#phase.other : undefined;
   }
 
-  /** Called when the node of a connection has lost its leader, or has failed to serve a call. */
-  suspect(connection: Connection): void {
-    if (connection === this.connection) this.#probeOther(connection);
+  /** Called for each request, and when the own node has lost its leader. */
+  observe(): void {
     if (this.#phase.type !== 'home') return;
-    this.#enter({ type: 'searching' });
+    this.#enter({ type: 'observing' });
     this.#checkLater();
   }
 
@@ -79,21 +83,30 @@ export class Detour {
   }
 
   #checkLater(): void {
-    this.#cancelCheck = this.#options.environment.setTimer(CHECK_MS, () => {
-      const [home, addresses] = [this.#options.home(), this.#options.addresses()];
-      if (home === undefined || addresses.length === 0) return this.#enter({ type: 'home' });
-      probe(home, (response) => {
-        if (this.#phase.type === 'closed') return;
-        const isCutOff = response?.type === 'error' && CUT_OFF_CODES.has(response.code);
-        if (!isCutOff) return this.#enter({ type: 'home' });
-        this.#checkLater();
-        if (this.#phase.type === 'searching') this.#dial(addresses);
-      });
+    this.#cancelCheck = this.#options.environment.setTimer(CHECK_MS, () => this.#check());
+  }
+
+  #check(): void {
+    const [home, waitedMs] = [this.#options.home(), this.#options.waitedMs()];
+    if (this.#phase.type === 'observing' && home?.leader !== '' && waitedMs < CHECK_MS / 2) {
+      return waitedMs < 0 ? this.#enter({ type: 'home' }) : this.#checkLater();
+    }
+    const addresses = this.#options.addresses();
+    if (home === undefined || addresses.length === 0) return this.#enter({ type: 'home' });
+    if (this.connection !== undefined) this.#probeOther(this.connection);
+    probe(home, (response) => {
+      if (this.#phase.type === 'closed') return;
+      if (!isCutOff(response)) return this.#enter({ type: 'home' });
+      this.#checkLater();
+      // The leader comes last, since the link to it is the one that has failed.
+      const rank = (address: string): number => Number(address === home.leader);
+      if (this.#phase.type === 'observing')
+        this.#dial(addresses.toSorted((a, b) => rank(a) - rank(b)));
     });
   }
 
   #dial([address, ...left]: readonly string[]): void {
-    if (address === undefined) return this.#enter({ type: 'searching' });
+    if (address === undefined) return this.#enter({ type: 'observing' });
     const other: Connection = new Connection({
       ...this.#options,
       address,
@@ -116,14 +129,27 @@ export class Detour {
   #probed(other: Connection, serves: boolean): void {
     const phase = this.#phase;
     if (!('other' in phase) || phase.other !== other) return;
-    if (!serves) this.#dial(phase.type === 'trying' ? phase.left : []);
-    else if (phase.type === 'trying') this.#enter({ type: 'away', other });
+    if (!serves) return this.#dial(phase.type === 'trying' ? phase.left : []);
+    const home = this.#options.home();
+    if (phase.type === 'away' || home === undefined) return;
+    const decide = (response?: Response): void => {
+      if (this.#phase !== phase) return;
+      this.#enter(isCutOff(response) ? { type: 'away', other } : { type: 'observing' });
+    };
+    probe(home, decide, GRACE_MS);
   }
 }
 
-/** Reads through the leader. A node without one fails at once, and so logs no slow request. */
-function probe(connection: Connection, done: (response?: Response) => void): void {
-  const timeoutMs = connection.leader === '' ? 1 : PROBE_TIMEOUT_MS;
+function isCutOff(response: Response | undefined): boolean {
+  return response?.type === 'error' && CUT_OFF_CODES.has(response.code);
+}
+
+/** Reads through the leader. By default a node without one fails at once, and so logs nothing. */
+function probe(
+  connection: Connection,
+  done: (response?: Response) => void,
+  timeoutMs: number = connection.leader === '' ? 1 : PROBE_TIMEOUT_MS,
+): void {
   const query = encodeQuery({ type: 'stats' });
   connection.send({
     request: (_, id) => ({ type: 'query', id, timeoutMs, consistency: 'linearizable', query }),

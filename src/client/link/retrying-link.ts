@@ -108,7 +108,7 @@ export class RetryingLink implements Link {
       endpoints: this.#endpoints,
       events: {
         ready: (connection) => this.#ready(connection),
-        leaderless: (connection) => this.#detour?.suspect(connection),
+        leaderless: () => this.#detour?.observe(),
         unreachable: () => this.#unreachable(),
         arrival: () => this.#check(),
         slow: (connection) => this.#divertRenewals(connection),
@@ -121,6 +121,7 @@ export class RetryingLink implements Link {
       new Detour({
         ...options,
         ...options.others,
+        waitedMs: () => now() - this.#deadlines.all().reduce(earliestStart, Infinity),
         home: () => this.#connector.current,
         arrival: () => this.#check(),
         moved: (from) => {
@@ -196,6 +197,7 @@ export class RetryingLink implements Link {
       subscriber.ended(this.#closedError());
     } else {
       this.#watches.add(watch);
+      this.#detour?.observe();
       this.#attachWatch(watch);
     }
     return watch;
@@ -245,6 +247,7 @@ export class RetryingLink implements Link {
   }
 
   #dispatch(call: PendingCall): void {
+    this.#detour?.observe();
     const away = this.#detour?.connection;
     const main = away === undefined || isLocal(call.call.request) ? this.#connector.main() : away;
     if (main === undefined) this.#waiting.add(call);
@@ -376,17 +379,14 @@ export class RetryingLink implements Link {
    * node may be partitioned, or its clock may be so slow that its responses come late.
    */
   #countFailure(connection: Connection): void {
-    this.#detour?.suspect(connection);
     if (connection.countRejection() < REJECTIONS_BEFORE_MOVING) return;
     this.#connector.failOver(connection);
   }
 
   #attemptTimeoutMs(call: PendingCall): number {
     const leftMs = call.deadlineMs - this.#options.environment.now();
-    const { request, repeatable } = call.call;
-    // A renewal must fail early enough for a detour to save its session.
-    const mayMove = this.#detour ? request.type === 'leaderQuery' : this.#endpoints.hasSeveral;
-    const elsewhere = mayMove && repeatable && !isLong(request);
+    const elsewhere =
+      this.#endpoints.hasSeveral && call.call.repeatable && !isLong(call.call.request);
     const share = leftMs * ATTEMPT_SHARE;
     const ms = elsewhere ? Math.min(share, Math.max(MIN_ATTEMPT_MS, leftMs / 3)) : share;
     return Math.max(1, Math.floor(ms));
@@ -460,6 +460,10 @@ const REMEDIES = [
  */
 function isLong(request: LinkCall['request']): boolean {
   return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
+}
+
+function earliestStart(earliestMs: number, { deadlineMs, call }: PendingCall): number {
+  return Math.min(earliestMs, deadlineMs - call.timeoutMs);
 }
 
 /** Whether a node responds to this request from its own state, without the leader. */
