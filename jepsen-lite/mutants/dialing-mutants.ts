@@ -23,15 +23,15 @@ const ofNames: readonly Mutant[] = [
     replacement: 'host.pending = ',
     also: [
       { file: QUEUE, text: 'this.#shared.set(name, result);', replacement: '' },
-      { file: QUEUE, text: 'this.#known.add(name);', replacement: '' },
+      { file: QUEUE, text: 'turn.then(lookup)', replacement: 'lookup()' },
     ],
   },
   {
     id: 'lookup-parallel',
     breaks: 'lookups of different names fill the thread pool',
     file: QUEUE,
-    text: 'line.push(() => resolve(this.#start(name, lookup)));',
-    replacement: 'resolve(lookup());',
+    text: 'turn.then(lookup)',
+    replacement: 'lookup()',
   },
   {
     id: 'lookup-forgotten',

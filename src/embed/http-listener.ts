@@ -64,13 +64,13 @@ export async function openHttpListener(
   const names = hostsOf([listen, advertise]);
   for (const host of hostsOf([listen || advertise])) await awaitOwnName(host, options.signal, log);
   const connections = trackConnections(log, limits, options.settings);
-  const advertised = options.peers[options.id] ?? advertise;
+  const isJoining = Object.keys(options.peers).length === 0;
+  const own = { advertise: options.peers[options.id] ?? advertise, isJoining };
   const peers = async (): Promise<string[]> =>
     Object.values({ ...options.peers, ...options.routes });
   // A replica may not know its address yet.
   connections.onPortOpen = (opened) =>
-    advertised &&
-    listenAtOwnAddress(opened, { listen: opened.address, advertise: advertised }, peers, log);
+    own.advertise && listenAtOwnAddress(opened, { ...own, listen: opened.address }, peers, log);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();

@@ -2,6 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
+import { networkInterfaces } from 'node:os';
 import { systemClientEnvironment } from '../client/index.ts';
 import { pause, WaitEnd } from '../client/time/waiting.ts';
 import type { OpenPort } from '../connections/index.ts';
@@ -12,12 +13,16 @@ import { isLocalhost, isLoopback, lookupHost, parseAddress } from '../wire/index
 
 /** Debian and Ubuntu map a machine's own name to this address, without anybody asking for it. */
 const DEBIAN_OWN_IP = '127.0.1.1';
+const PRIVATE_IP = /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|f[cd][\da-f]{2}:)/;
+const CONTAINER_BRIDGE = /^(?:docker|br-|virbr|cni|podman|lx[cd]br)/;
 const MAX_RETRY_MS = 10_000;
 const DNS_RETRY_MS = 1_000;
 
 export interface OwnAddress {
   readonly listen: string;
   readonly advertise: string;
+  /** Whether the node waits to be added to a cluster, and so knows no other node. */
+  readonly isJoining?: boolean;
 }
 
 /** Waits while DNS does not respond for a host to listen on. Listening reports any other error. */
@@ -51,6 +56,7 @@ export function listenAtOwnAddress(
   const isName = isIP(listen.host) === 0 && !isLocalhost(listen.host);
   const isHidden = isName && [...port.hosts].every(isLoopback);
   if (!isHidden && listen.host !== '0.0.0.0') return;
+  const isDebian = port.hosts.has(DEBIAN_OWN_IP) && listen.host === advertised;
   const why = isHidden
     ? `has its host name ${listen.host} on the loopback address ${[...port.hosts][0]}`
     : `listens on IPv4 only, but advertises ${own.advertise} on IPv6`;
@@ -69,7 +75,7 @@ export function listenAtOwnAddress(
     if (!isHidden) return isIP(ip) === 6 ? await add(ip) : undefined;
     const local = isLoopback(ip) ? ip : await localIpTowards(ip);
     if (local === ip) return;
-    return port.hosts.has(DEBIAN_OWN_IP) && listen.host === advertised ? await add(local) : warn();
+    return isDebian ? await add(local) : warn();
   };
   const attempt = async (retryMs: number): Promise<void> => {
     if (port.isStopped) return;
@@ -80,7 +86,18 @@ export function listenAtOwnAddress(
     setTimeout(() => void attempt(Math.min(2 * retryMs, MAX_RETRY_MS)), retryMs).unref();
   };
   const isOther = (address: string): boolean => address !== own.advertise;
-  void attempt(250);
+  const sole = isDebian && own.isJoining === true ? solePrivateIp() : undefined;
+  void (sole === undefined ? attempt(250) : add(sole));
+}
+
+/** The address that this machine's name must stand for. A public one is never opened by a guess. */
+function solePrivateIp(): string | undefined {
+  const all = Object.entries(networkInterfaces())
+    .flatMap(([name, found = []]) => (CONTAINER_BRIDGE.test(name) ? [] : found))
+    .filter(({ internal, scopeid }) => !internal && !scopeid);
+  const ipv4 = all.filter(({ family }) => family === 'IPv4');
+  const [first, second] = ipv4.length > 0 ? ipv4 : all;
+  return first && !second && PRIVATE_IP.test(first.address) ? first.address : undefined;
 }
 
 /** Prefers IPv4, since a firewall may not cover an IPv6 address that nobody meant to use. */

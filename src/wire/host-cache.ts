@@ -1,7 +1,8 @@
-import { type LookupTimers, MAX_NAMES } from './lookup-queue.ts';
+import type { LookupTimers } from './lookup-queue.ts';
 
 /** How long a lookup may take before the last good result is used in its place. */
 const FRESH_WAIT_MS = 100;
+const MAX_NAMES = 4_096;
 
 interface Host {
   lastGood?: readonly string[] | undefined;

@@ -5,6 +5,7 @@
  */
 import type { LookupAddress } from 'node:dns';
 import { lookup, Resolver } from 'node:dns/promises';
+import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { messageOf } from '../base/index.ts';
 import { systemTimers } from '../system/index.ts';
@@ -73,10 +74,29 @@ export function prefetchHosts(addresses: readonly string[]): void {
   timers.setDeadline(PREFETCH_DELAY_MS, () => void hosts.resolve(name).then(goOn, goOn));
 }
 
+/**
+ * Whether the hosts file has this name, or the first name server responds for it at once. Neither
+ * takes a thread for lookups. Only the system resolver knows all rules, so it still decides.
+ */
+export async function resolvesQuickly(host: string): Promise<boolean> {
+  const file = await readFile('/etc/hosts', 'latin1').catch(() => '');
+  if (file.replaceAll(/#.*/g, '').split(/\s+/).includes(host)) return true;
+  try {
+    const resolver = new Resolver({ timeout: HEAD_START_MS, tries: 1 });
+    resolver.setServers(resolver.getServers().slice(0, 1));
+    timers.setDeadline(HEAD_START_MS, () => resolver.cancel());
+    await resolver.resolve4(host);
+    return true;
+  } catch (error) {
+    return isUnknownName(error);
+  }
+}
+
 async function query(host: string): Promise<readonly string[]> {
   const ask = async (): Promise<string[]> =>
     (await lookup(host, { all: true })).map(({ address }) => address);
-  const bySystem = (): Promise<readonly string[]> => systemLookups.run(host, ask);
+  const bySystem = (): Promise<readonly string[]> =>
+    systemLookups.run(host, ask, () => resolvesQuickly(host));
   if (isLocalhost(host)) return await ask();
   if (servers.size === 0) return await bySystem();
   const all = [...servers.values()];

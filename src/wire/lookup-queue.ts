@@ -6,25 +6,26 @@ import type { TimerSource } from '../system/index.ts';
  */
 const SLOW_MS = 1_000;
 const KEEP_MS = 2_000;
-/** A lookup that takes this long waits for more than one dead name server. */
-const HANGING_MS = 6_000;
-/** The most names to remember. A name that is forgotten counts as new. */
-export const MAX_NAMES = 4_096;
+/** How long a lookup waits for its turn before it asks whether it may pass. */
+const PATIENCE_MS = 100;
 
 export type LookupTimers = Pick<TimerSource, 'setDeadline'>;
+
+interface Waiting {
+  readonly start: () => void;
+  mayPass: boolean;
+}
 
 /**
  * Limits the lookups in flight. Those of the system resolver cannot be cancelled, and Node.js runs
  * only two at once, including the service's own. So calls for one name share a lookup, and lookups
- * run one at a time. The first lookup of a name goes ahead of repeated ones, and starts beside
- * one that hangs: a dead zone must not keep a new process from its other endpoints.
+ * run one at a time. Only one that will be quick passes, so a name that hangs delays no other.
  */
 export class LookupQueue<Result> {
   readonly #timers: LookupTimers;
   readonly #shared = new Map<string, Promise<Result>>();
-  readonly #known = new Set<string>();
-  readonly #waiting: Record<'first' | 'repeated', (() => void)[]> = { first: [], repeated: [] };
-  readonly #running = new Map<string, 'young' | 'hanging'>();
+  readonly #waiting = new Set<Waiting>();
+  #running = 0;
 
   constructor(timers: LookupTimers) {
     this.#timers = timers;
@@ -35,43 +36,53 @@ export class LookupQueue<Result> {
     return Promise.allSettled(this.#shared.values());
   }
 
-  run(name: string, lookup: () => Promise<Result>): Promise<Result> {
+  /** @param isQuick predicts whether the lookup would end at once. It must not reject. */
+  run(
+    name: string,
+    lookup: () => Promise<Result>,
+    isQuick?: () => Promise<boolean>,
+  ): Promise<Result> {
     const shared = this.#shared.get(name);
     if (shared !== undefined) return shared;
     const forget = (): void => void this.#shared.delete(name);
     let isSlow = false;
     const cancel = this.#timers.setDeadline(SLOW_MS, () => (isSlow = true));
-    const result = new Promise<Result>((resolve) => {
-      const line = this.#waiting[this.#known.has(name) ? 'repeated' : 'first'];
-      line.push(() => resolve(this.#start(name, lookup)));
-    }).finally(() => {
+    const turn = this.#turn(isQuick);
+    const result = turn.then(lookup).finally(() => {
       cancel();
+      this.#running--;
+      this.#next();
       if (isSlow) this.#timers.setDeadline(KEEP_MS, forget);
       else forget();
     });
-    if (this.#known.size >= MAX_NAMES) this.#known.clear();
-    this.#known.add(name);
     this.#shared.set(name, result);
-    this.#next();
     return result;
   }
 
-  #next(): void {
-    if (this.#running.size > 1 || [...this.#running.values()].includes('young')) return;
-    const { first, repeated } = this.#waiting;
-    (first.length > 0 || this.#running.size > 0 ? first : repeated).shift()?.();
+  /** Starts no lookup that still waits, so that the process can end. */
+  abandon(): void {
+    this.#waiting.clear();
   }
 
-  #start(name: string, lookup: () => Promise<Result>): Promise<Result> {
-    this.#running.set(name, 'young');
-    const cancel = this.#timers.setDeadline(HANGING_MS, () => {
-      this.#running.set(name, 'hanging');
+  #turn(isQuick: (() => Promise<boolean>) | undefined): Promise<void> {
+    return new Promise((resolve) => {
+      const ask = async (): Promise<void> => {
+        waiting.mayPass = (await isQuick?.()) === true;
+        this.#next();
+      };
+      const cancel = this.#timers.setDeadline(PATIENCE_MS, () => void ask());
+      const waiting: Waiting = { start: () => (cancel(), resolve()), mayPass: false };
+      this.#waiting.add(waiting);
       this.#next();
     });
-    return lookup().finally(() => {
-      cancel();
-      this.#running.delete(name);
-      this.#next();
-    });
+  }
+
+  #next(): void {
+    for (const waiting of this.#waiting) {
+      if (this.#running > (waiting.mayPass ? 1 : 0)) continue;
+      this.#waiting.delete(waiting);
+      this.#running++;
+      waiting.start();
+    }
   }
 }

@@ -10,6 +10,9 @@ export const KEEP_ALIVE_DELAY_MS = 10_000;
 /** The words by which an error names a slow lookup. */
 export const SLOW_LOOKUP = 'waiting for the DNS lookup';
 
+/** Node.js's default of 250 ms for each address is less than a round trip between continents. */
+const EACH_ADDRESS = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 500 };
+
 /** The sockets that wait for the addresses of their host. */
 const resolving = new WeakSet<Socket>();
 
@@ -17,7 +20,7 @@ const resolving = new WeakSet<Socket>();
  * Begins to connect to a node; `tls` undefined for plain TCP.
  * @param servername the name that the node's certificate must have; by default `host`
  * @param attempt selects the address of a name that is tried first. Node.js takes the first that
- * accepts TCP, and gives all but the last only 250 ms, so retries must vary the order.
+ * accepts TCP, and gives all but the last little time, so retries must vary the order.
  */
 export function openSocket(
   { host, port }: HostAndPort,
@@ -36,7 +39,7 @@ export function openSocket(
       (error: NodeJS.ErrnoException) => reply(error, []),
     );
   };
-  const target = { host, port, lookup, autoSelectFamily: true };
+  const target = { host, port, lookup, ...EACH_ADDRESS };
   // Set `rejectUnauthorized` explicitly, so that the environment variable
   // NODE_TLS_REJECT_UNAUTHORIZED cannot disable the certificate check.
   const socket: Socket =

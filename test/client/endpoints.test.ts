@@ -68,3 +68,23 @@ test('[REPLICA-14] a client that knows only a spare learns that its login is wro
   assert.equal(code, 'not-logged-in');
   assert.match(message, /wrong password/);
 });
+
+test('[DIAL-5] a client outlasts a balancer that chooses a vanished node six times', async () => {
+  const time = new VirtualTime();
+  const members = ['a:1', 'b:1', 'c:1'];
+  let dials = 0;
+  const open: OpenEndpoint = (address, events) => {
+    const dial = address === 'balancer:1' ? ++dials : 0;
+    if (dial > 0) events.reached?.();
+    if (dial === 1 || dial > 7) {
+      events.opened(dial === 1 ? 'c' : 'b');
+      time.setTimer(1, () => events.response({ type: 'leader', id: 0, address: 'a:1', members }));
+    }
+    const respond = (id: number) => events.response({ type: 'ok', id, payload: Buffer.of(dial) });
+    return { send: ({ id }) => void (dial > 7 && respond(id)), close: () => undefined };
+  };
+  const timing = { environment: time, connectTimeoutMs: 1_000, silenceMs: 1_000, maxInFlight: 1 };
+  const link = new RetryingLink({ endpoints: ['balancer:1'], open, followLeader: true, ...timing });
+  await time.until(link.call(QUERY));
+  assert.equal(dials, 8);
+});

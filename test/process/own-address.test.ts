@@ -5,7 +5,7 @@ import dns from 'node:dns';
 import { EventEmitter, once } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
 import { createConnection, isIP, type Socket } from 'node:net';
-import { constants } from 'node:os';
+import os, { constants } from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, Holdfast, MemoryLogStore, type StateMachine } from '../../src/index.ts';
@@ -51,6 +51,10 @@ Reflect.set(dgram, 'createSocket', () => {
     close: () => {},
   });
 });
+/** Stands in for the machine's address in a private network. A port binds `OUTWARD` instead. */
+const PRIVATE = '10.0.0.3';
+let interfaces = {};
+Reflect.set(os, 'networkInterfaces', () => interfaces);
 syncBuiltinESMExports();
 
 type Bind = (this: unknown, ip: string, ...rest: unknown[]) => number;
@@ -59,6 +63,7 @@ const tcp = (Reflect.get(process, 'binding') as Binding)('tcp_wrap').TCP.prototy
 const { bind } = tcp;
 tcp.bind = function (ip, ...rest) {
   if (ip === ABSENT) return -constants.errno.EADDRNOTAVAIL;
+  if (ip === PRIVATE) return bind.call(this, OUTWARD, ...rest);
   return bind.call(this, ip === '0.0.0.0' ? '127.0.0.1' : ip, ...rest);
 };
 
@@ -132,11 +137,24 @@ void test('[REPLICA-113] a name that is not on loopback gives no warning', async
   assert.deepEqual(node.warnings, []);
 });
 
-void test('[REPLICA-113] a joining node on 127.0.1.1 knows no others, and warns', async () => {
-  await using node = await waitingNode('debian.test', '', (listen) => {
-    return { id: 'a', listen, peers: {} };
-  });
-  await until('it warns', () => node.warnings.length > 0);
+const joining = (listen: string) => ({ id: 'a', listen, peers: {} });
+const at = (...all: string[]) => all.map((address) => ({ address, family: 'IPv4' }));
+
+void test('[REPLICA-113] a joining node on 127.0.1.1 guesses no address, and warns', async () => {
+  // `OUTWARD` counts as a public address here.
+  for (const eth0 of [at(OUTWARD), at(PRIVATE, OUTWARD)]) {
+    interfaces = { eth0 };
+    await using node = await waitingNode('debian.test', '', joining);
+    await until('it warns', () => node.warnings.length > 0);
+    assert.match(node.warnings[0]!, /and advertise to debian\.test:/);
+    assert.equal(await accepts(OUTWARD, node.port), false);
+  }
+});
+
+void test("[NET-70] a joining node listens on the machine's only, private address", async () => {
+  interfaces = { eth0: at(PRIVATE), docker0: at(ABSENT) };
+  await using node = await waitingNode('debian.test', '', joining);
+  await until('it listens there', () => accepts(OUTWARD, node.port));
 });
 
 void test('[NET-70] the port opens before the names of the others resolve', async () => {
@@ -186,7 +204,7 @@ void test('[NET-72] a client of [::] is recorded with its plain IPv4 address', (
   assert.equal(clientOn(socket).address, '127.0.0.1:5');
 });
 
-test('[DIAL-9] a start waits while DNS does not respond for its own name', async () => {
+void test('[DIAL-9] a start waits while DNS does not respond for its own name', async () => {
   const [port, lines] = [await freePort(), [] as string[]];
   const log = (_level: string, line: string) => void lines.push(line);
   const start = (host: string, withinMs: number) => {
@@ -202,7 +220,7 @@ test('[DIAL-9] a start waits while DNS does not respond for its own name', async
   await node.registry.put('key', 'value');
 });
 
-test("[NET-70] a fixed peer's port for HTTP also gets past Debian's hosts file", async () => {
+void test("[NET-70] a fixed peer's port for HTTP also gets past Debian's hosts file", async () => {
   const [port, http, stop] = [await freePort(), await freePort(), new AbortController()];
   const starting = Holdfast.start({
     id: 'a',

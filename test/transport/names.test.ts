@@ -32,9 +32,18 @@ function names() {
       inFlight.push({ name, end });
     });
   const queue = new LookupQueue<string[]>(timers);
-  const cache = new HostCache((name) => queue.run(name, () => lookup(name)), timers);
+  const cache = new HostCache(
+    (name) =>
+      queue.run(
+        name,
+        () => lookup(name),
+        async () => name.startsWith('quick'),
+      ),
+    timers,
+  );
   return {
     cache,
+    queue,
     discover: (name: string) => queue.run(name, () => lookup(name)),
     resolve: (name: string) => cache.resolve(name).then(String, (error) => error.code),
     pending: async () => (await settle(), inFlight.map(({ name }) => name)),
@@ -58,14 +67,20 @@ test('[DIAL-1] a name has one lookup in flight, and lookups take turns', async (
   assert.deepEqual(await second, ['a2', 'b2']);
 });
 
-test('[DIAL-1] only a first lookup starts beside one that hangs', async () => {
-  const { resolve, pending, respond, wait } = names();
-  await Promise.all([resolve('known'), respond('address')]);
-  for (const name of ['dead', 'known', 'new', 'third']) void resolve(name);
+test('[DIAL-1] only a quick lookup starts beside one that hangs', async () => {
+  const { resolve, pending, wait } = names();
+  for (const name of ['dead', 'slow', 'quick', 'quick too']) void resolve(name);
   assert.deepEqual(await pending(), ['dead']);
   wait();
-  wait();
-  assert.deepEqual(await pending(), ['dead', 'new']);
+  assert.deepEqual(await pending(), ['dead', 'quick']);
+});
+
+test('[DIAL-1] abandoned lookups do not start', async () => {
+  const { queue, resolve, pending, respond } = names();
+  for (const name of ['a', 'b']) void resolve(name);
+  queue.abandon();
+  await respond('address');
+  assert.deepEqual(await pending(), []);
 });
 
 test('[DIAL-1] a late result serves the next attempt, but no later one', async () => {

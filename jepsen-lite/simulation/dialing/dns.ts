@@ -20,8 +20,6 @@ interface Run {
 }
 
 const HEALTHY: DnsCondition = { delayMs: 0.5, fails: false };
-/** Node.js gives lookups half of the four threads of its pool. */
-const LOOKUPS_AT_ONCE = 2;
 
 /** Each address of the simulation counts as a name, which by default resolves to itself. */
 export class SimulatedDns {
@@ -84,9 +82,15 @@ export class SimulatedDns {
           callback();
         }),
     };
-    const pool = new LookupPool(this.#run, process.name, (name) => this.#query(name, timers));
+    let inFlight: string | undefined;
+    const lookup = (name: string): Promise<readonly string[]> => {
+      const text = `${process.name} looks ${name} up during its lookup of ${inFlight}`;
+      if (inFlight !== undefined) this.#run.violations.report('lookups', text);
+      inFlight = name;
+      return this.#query(name, timers).finally(() => (inFlight = undefined));
+    };
     const queue = new LookupQueue<readonly string[]>(timers);
-    const cache = new HostCache((name) => queue.run(name, () => pool.lookup(name)), timers);
+    const cache = new HostCache((name) => queue.run(name, () => lookup(name)), timers);
     this.#caches.set(process, cache);
     return cache;
   }
@@ -97,48 +101,5 @@ export class SimulatedDns {
     await new Promise<void>((resolve) => timers.setDeadline(delayMs, resolve));
     if (!fails) return [this.records.get(name) ?? name];
     throw Object.assign(new Error(`getaddrinfo EAI_AGAIN ${name}`), { code: 'EAI_AGAIN' });
-  }
-}
-
-/** The thread pool of one process, whose lookups cannot be cancelled. It checks their number. */
-class LookupPool {
-  readonly #run: Run;
-  readonly #owner: string;
-  readonly #query: (name: string) => Promise<readonly string[]>;
-  readonly #known = new Set<string>();
-  readonly #inFlight = new Set<string>();
-  /** The name in flight that was looked up before. */
-  #repeated: string | undefined = undefined;
-
-  constructor(run: Run, owner: string, query: (name: string) => Promise<readonly string[]>) {
-    this.#run = run;
-    this.#owner = owner;
-    this.#query = query;
-  }
-
-  async lookup(name: string): Promise<readonly string[]> {
-    this.#admit(name);
-    if (this.#inFlight.size > LOOKUPS_AT_ONCE) {
-      this.#run.violations.report('lookups', `${this.#owner} has more lookups than threads`);
-    }
-    try {
-      return await this.#query(name);
-    } finally {
-      this.#inFlight.delete(name);
-      if (this.#repeated === name) this.#repeated = undefined;
-    }
-  }
-
-  #admit(name: string): void {
-    if (this.#known.has(name)) {
-      const other = this.#inFlight.has(name) ? name : this.#repeated;
-      if (other !== undefined) {
-        const text = `${this.#owner} looks ${name} up again during its lookup of ${other}`;
-        this.#run.violations.report('lookups', text);
-      }
-      this.#repeated = name;
-    }
-    this.#known.add(name);
-    this.#inFlight.add(name);
   }
 }

@@ -443,7 +443,8 @@ export class Connector {
     if (!wasMain || this.#search.type === 'dialing') this.#candidate = undefined;
     if (wasMain) this.#search = NO_SEARCH;
     if (wasMain && environment.now() - this.#mainSince >= MIN_UPTIME_MS) {
-      this.#round = undefined;
+      const wasQuick = connection.handshakeMs < this.#options.connectTimeoutMs;
+      this.#round = connection.isSilent && wasQuick ? endpoints.roundAfterSilence : undefined;
       this.#failedRounds = 0;
     }
     const isLeader = connection.address === this.#leader;

@@ -2,7 +2,7 @@
 import { lookup, Resolver } from 'node:dns/promises';
 import { HoldfastError, oneLine } from '../../base/index.ts';
 import { formatAddress, hostOf, parseAddress, resolverAt, useDnsServer } from '../../wire/index.ts';
-import { isUnknownName, systemLookups } from '../../wire/index.ts';
+import { isUnknownName, resolvesQuickly, systemLookups } from '../../wire/index.ts';
 import type { Discover } from '../api/connect.ts';
 
 export type Discovery = () => Promise<readonly string[]>;
@@ -57,8 +57,14 @@ export function discoveryOf(discover: Discover): Discovery {
     throw invalid(`${RULE}; not '${oneLine(discover, 100)}'`);
   }
   const query = dnsQuery(scheme, server, name);
+  const isQuick = (): Promise<boolean> => resolvesQuickly(hostOf(name) ?? name);
   // No last good result stands in here: a bootstrap or a recovery relies on a current list.
-  return server ? query : () => systemLookups.run(discover, query);
+  return server ? query : () => systemLookups.run(discover, query, isQuick);
+}
+
+/** Call it when a command has ended. Each lookup that still waits could delay its exit by 5 s. */
+export function abandonLookups(): void {
+  systemLookups.abandon();
 }
 
 function dnsQuery(scheme: string | undefined, server: string | undefined, name: string): Discovery {

@@ -7,6 +7,8 @@ const DISCOVER_AGAIN_MS = 1_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 /** A load balancer may choose the same node again, so a search dials its address this often. */
 const REDIALS = 3;
+/** The same for a node that has vanished. So many timeouts fit into a session's default TTL. */
+const REDIALS_AFTER_SILENCE = 8;
 
 /**
  * The addresses at which a client may find its cluster: the configured ones, the discovered ones,
@@ -27,7 +29,7 @@ export class Endpoints {
     this.#given = given;
     this.#environment = environment;
     this.#discovery = discovery;
-    this.discoveryFault = discovery && 'no result yet';
+    this.discoveryFault = discovery && 'the DNS lookup or the function has no result yet';
   }
 
   /** The addresses that the program supplied, directly or through discovery. */
@@ -91,6 +93,20 @@ export class Endpoints {
     const isShared = this.#members.length !== 1 && !this.#members.includes(address);
     const again = Array<string>(isShared ? REDIALS : 1).fill(address);
     return [...this.shuffled.filter(isOther), ...again, ...this.fallbacks(round).filter(isOther)];
+  }
+
+  /**
+   * Returns the round that follows when a node has gone silent behind a load balancer; undefined
+   * without one. The balancer accepts TCP for that node too, so a timeout there means no slow node.
+   */
+  get roundAfterSilence(): string[] | undefined {
+    if (this.#reachesMembers || this.#members.length < 2 || this.#others.length === 0)
+      return undefined;
+    const { shuffled } = this;
+    return Array.from(
+      { length: Math.ceil(REDIALS_AFTER_SILENCE / shuffled.length) },
+      () => shuffled,
+    ).flat();
   }
 
   /** Whether this is a member's own address, although the client has only used others so far. */
