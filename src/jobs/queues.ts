@@ -91,11 +91,9 @@ export class Queues {
   }
 
   static bytesOf(data: string, { queue, key, traceparent, rule }: Omit<NewJob, 'number'>): number {
-    const texts = [queue, key, traceparent, rule?.cron, rule?.timeZone];
-    return texts.reduce<number>(
-      (sum, one = '') => sum + 4 * one.length,
-      JOB_BYTES + 2 * data.length,
-    );
+    const ofRule = rule === undefined ? 0 : rule.cron.length + rule.timeZone.length;
+    const texts = queue.length + (key?.length ?? 0) + (traceparent?.length ?? 0) + ofRule;
+    return JOB_BYTES + 2 * data.length + 4 * texts;
   }
 
   /** @param given the lane, unless the job is an ordinary waiting one */

@@ -1,7 +1,7 @@
 /** Which job of a queue runs next, and from when on. */
 import { LAST_DATE } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
-import { isSuspect, jobsIn, Lane, type Job, type JobsState } from './state.ts';
+import { idOf, isSuspect, jobsIn, Lane, type Job, type JobsState } from './state.ts';
 import { turnsOfLevel5 } from './suspicion.ts';
 
 /** How much longer a suspect job waits before a voter that the majority needs takes it. */
@@ -25,6 +25,12 @@ interface Turn {
 export function nextJob(queues: Queues, name: string, worker: 'own' | 'any'): Turn | undefined {
   const { state, call, date } = queues;
   if (!queues.get(name)?.waiting) return undefined;
+  // The lane of lost jobs sorts first, so one search suffices for an ordinary queue without any.
+  const [, lane, , number] = state.index.range({ from: [name] }).next().value![0];
+  if (lane === Lane.waiting && queues.has('isolatedRepeats') && !state.schedules.has(name)) {
+    const job = state.jobs.get(idOf({ queue: name, number }))!;
+    return { job, at: job.at };
+  }
   const isOwn = worker === 'own';
   const isNeeded = isOwn && state.voters.needed.includes(state.workers.get(call.session)!.node);
   const [fresh] = inTurn(state, name, Lane.waiting);

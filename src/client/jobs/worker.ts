@@ -246,7 +246,8 @@ export class JobWorker {
       const { name } = queue.settings;
       const isWanted = (): boolean => !this.#isStopping && this.#queues.get(name) === queue;
       try {
-        if (isWanted()) queue.received({ ...claims, ...retry }, session, revision, level);
+        if (isWanted())
+          queue.received(retry ? { ...claims, ...retry } : claims, session, revision, level);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
         this.#warn(`wait ${name}`, `${text}. The worker retries automatically`);
