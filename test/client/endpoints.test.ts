@@ -88,3 +88,27 @@ test('[DIAL-5] a client outlasts a balancer that chooses a vanished node six tim
   await time.until(link.call(QUERY));
   assert.equal(dials, 8);
 });
+
+test('[DIAL-5] a client does not only alternate between members without a leader', async () => {
+  const time = new VirtualTime();
+  const members = ['a:1', 'b:1'];
+  const open: OpenEndpoint = (address, events) => {
+    const serves = address === 'new:1';
+    time.setTimer(1, () => {
+      if (serves && time.now() < 2_000) return events.closed('connection refused');
+      events.opened(address);
+      events.response({ type: 'leader', id: 0, address: serves ? address : '', members });
+    });
+    const respond = (id: number) => events.response({ type: 'ok', id, payload: Buffer.of() });
+    return { send: ({ id }) => void (serves && respond(id)), close: () => undefined };
+  };
+  const timing = { environment: time, connectTimeoutMs: 500, silenceMs: 0, maxInFlight: 1 };
+  const link = new RetryingLink({
+    endpoints: ['a:1', 'new:1'],
+    open,
+    followLeader: true,
+    ...timing,
+  });
+  await time.until(link.call(QUERY));
+  assert.equal(link.nodeId, 'new:1');
+});

@@ -218,13 +218,15 @@ export class Connector {
   failOver(connection: Connection): void {
     const { endpoints, environment } = this.#options;
     if (this.#main !== connection || this.#candidate !== undefined || !this.#mayMove) return;
-    if (environment.now() - this.#leaderlessSince >= LEADERLESS_MS) {
+    const isLost = environment.now() - this.#leaderlessSince >= LEADERLESS_MS;
+    if (isLost) {
       this.#markClusterLost(true);
       // A leaderless node may have been removed long ago, and know no current member.
       void endpoints.rediscover();
     }
     if (this.#search.type === 'idle' && environment.now() < this.#search.notBeforeMs) return;
-    this.#searchAt(endpoints.alternativesTo(connection.address, this.#search.failures));
+    const isWide = isLost || this.#isUnbound;
+    this.#searchAt(endpoints.alternativesTo(connection.address, this.#search.failures, isWide));
   }
 
   #searchAt([address, ...left]: readonly string[]): void {

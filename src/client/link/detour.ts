@@ -41,7 +41,7 @@ type Phase =
  * up.
  *
  *     home ──observe──> observing ──own read fails──> trying ──only the other serves──> away
- *                           ^───────────── the other node fails ──┴───────────────────────────────┘
+ *                           ^─── the other node fails ───┴───────────────────────────────┘
  *
  * The own node is read only while it has no leader, a call is late, or a detour has begun. A
  * successful read there leads from every phase to `home`.

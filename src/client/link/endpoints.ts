@@ -79,20 +79,26 @@ export class Endpoints {
 
   /** The preferred addresses, beginning with a random one, so that clients spread over them. */
   get shuffled(): readonly string[] {
-    const { preferred } = this;
-    const start = Math.floor(this.#environment.random() * preferred.length);
-    return [...preferred.slice(start), ...preferred.slice(0, start)];
+    return this.#rotated(this.preferred);
+  }
+
+  #rotated(addresses: readonly string[]): string[] {
+    const start = Math.floor(this.#environment.random() * addresses.length);
+    return [...addresses.slice(start), ...addresses.slice(0, start)];
   }
 
   /**
    * Returns the addresses at which to look for another node than the one reached at `address`.
    * That address is among them, since it may lead to several nodes.
+   * @param isWide whether a fallback may come first, since all preferred nodes may be cut off
    */
-  alternativesTo(address: string, round: number): string[] {
+  alternativesTo(address: string, round: number, isWide: boolean): string[] {
     const isOther = (one: string): boolean => one !== address;
     const isShared = this.#members.length !== 1 && !this.#members.includes(address);
     const again = Array<string>(isShared ? REDIALS : 1).fill(address);
-    return [...this.shuffled.filter(isOther), ...again, ...this.fallbacks(round).filter(isOther)];
+    const [first, last] = [this.preferred.filter(isOther), this.fallbacks(round).filter(isOther)];
+    if (isWide && first.length > 0) return [...this.#rotated([...first, ...last]), ...again];
+    return [...this.#rotated(first), ...again, ...last];
   }
 
   /**
