@@ -113,6 +113,8 @@ const STATUS_SHARE = 0.4;
  * dead name server each takes 5 s, which is the default timeout.
  */
 const LOOKUP_TIMEOUTS = 2;
+/** A new client looks up this many endpoints, since some names may hang. */
+const FIRST_LOOKUPS = 3;
 
 /**
  * Connects to a cluster through any of its nodes, and follows its leader. Resolves when a node has
@@ -347,9 +349,12 @@ class ClusterClient implements NodeBoundClient {
 
   async reached(): Promise<void> {
     const { endpoints, registry } = this.#settings;
-    const found =
-      endpoints.length > 0 ? Promise.any(endpoints.map(resolved)) : this.#firstDiscovery;
-    await awaitDns(found, registry.requestTimeoutMs);
+    if (endpoints.length === 0) await awaitDns(this.#firstDiscovery, registry.requestTimeoutMs);
+    const lookups = this.#endpoints.shuffled.slice(0, FIRST_LOOKUPS).map(async (endpoint) => {
+      await resolved(endpoint);
+      this.#endpoints.resolved ??= endpoint;
+    });
+    await awaitDns(Promise.any(lookups), registry.requestTimeoutMs);
     await this.#call({ type: 'status' }, undefined, true);
   }
 

@@ -112,3 +112,53 @@ test('[DIAL-5] a client does not only alternate between members without a leader
   await time.until(link.call(QUERY));
   assert.equal(link.nodeId, 'new:1');
 });
+
+/** Makes a call with the default timeouts, and returns the id of the node that has served it. */
+async function servedBy(endpoints: string[], open: OpenEndpoint, time: VirtualTime) {
+  const timing = { environment: time, connectTimeoutMs: 1_000, silenceMs: 0, maxInFlight: 1 };
+  const link = new RetryingLink({ endpoints, open, followLeader: true, ...timing });
+  await time.until(link.call({ ...QUERY, timeoutMs: 5_000 }));
+  return link.nodeId;
+}
+
+for (const login of ['with', 'without']) {
+  test(`[DIAL-5] a client ${login} a login gets past seven spares behind a balancer`, async () => {
+    const time = new VirtualTime();
+    let dials = 0;
+    const open: OpenEndpoint = (address, events) => {
+      const isSpare = address === 'balancer:1' && ++dials <= 7;
+      const isRejected = isSpare && login === 'with';
+      time.setTimer(1, () => {
+        if (address !== 'balancer:1') return;
+        if (!isRejected) events.opened(isSpare ? `spare ${dials}` : 'member');
+        events.response({ type: 'leader', id: 0, address: 'a:1', members: ['a:1', 'b:1'] });
+        if (isRejected) events.closed('it holds no data');
+      });
+      const error = {
+        code: 'no-leader',
+        message: '',
+        outcome: 'not-applied',
+        leader: 'a:1',
+      } as const;
+      const respond = (id: number) =>
+        events.response(
+          isSpare ? { type: 'error', id, ...error } : { type: 'ok', id, payload: Buffer.of() },
+        );
+      return { send: ({ id }) => void time.setTimer(1, () => respond(id)), close: () => undefined };
+    };
+    assert.equal(await servedBy(['balancer:1'], open, time), 'member');
+  });
+}
+
+test('[DIAL-8] a distant client logs in at its first attempt', async () => {
+  const time = new VirtualTime();
+  let dials = 0;
+  const open: OpenEndpoint = (_address, events) => {
+    const node = `attempt ${++dials}`;
+    time.setTimer(220, () => events.reached?.());
+    time.setTimer(1_600, () => events.opened(node));
+    const respond = (id: number) => events.response({ type: 'ok', id, payload: Buffer.of() });
+    return { send: ({ id }) => respond(id), close: () => undefined };
+  };
+  assert.equal(await servedBy(['a:1', 'b:1', 'c:1'], open, time), 'attempt 1');
+});

@@ -56,6 +56,12 @@ describe('slow surroundings', { concurrency: true }, () => {
       await (await connect({ discover: `dns:${endpoints[0]}` })).close();
     });
 
+    test('[DIAL-4] so does one whose discovery lists names', async () => {
+      await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', ...common() });
+      await using client = await connect({ discover: () => [named('target', node.address)] });
+      assert.equal((await client.members())[0]!.id, 'a');
+    });
+
     test('[DIAL-4] a node reaches its peer, and names the slow step', async () => {
       const log = await bootstrap((address) => named('peer', address));
       assert.match(log, /no connection within 2000 ms \(waiting for the DNS lookup\)/);

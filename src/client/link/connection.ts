@@ -39,8 +39,9 @@ export interface ConnectionEvents {
  * stalled. The timer is then restarted instead of blaming the node.
  */
 const STALLED = 1.5;
-/** TCP takes one round trip, and TLS, the hello and a login take four more. */
 const HANDSHAKE_FACTOR = 3;
+/** TCP takes one round trip, and TLS, the hello and a login take five more. This is twice that. */
+const HANDSHAKE_TRIPS = 12;
 
 /**
  * The default `silenceMs` of network connections: a node that sends nothing for twice this long
@@ -57,7 +58,8 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   /**
    * Maximum total time to connect and complete the handshake. It applies instead of
-   * `connectTimeoutMs` once the TCP connection is established. By default three times as long.
+   * `connectTimeoutMs` once the TCP connection is established. By default, and for a distant node,
+   * it is up to three times as long.
    */
   readonly responseTimeoutMs?: number;
   /** Idle time for detecting an unresponsive node (see `IdleTimer`); 0 disables the checks. */
@@ -90,6 +92,7 @@ export class Connection {
   readonly #exchanges = new IdTable<Exchange>();
   #lastId = 0;
   #retired = false;
+  #begunAtMs = 0;
   #reachedAtMs: number | undefined = undefined;
   #rejections = 0;
   #cancelConnectTimer: () => void = () => {};
@@ -114,6 +117,7 @@ export class Connection {
    */
   connect(): void {
     const { connectTimeoutMs, open, environment } = this.#options;
+    this.#begunAtMs = environment.now();
     this.#awaitOpening(connectTimeoutMs, connectTimeoutMs);
     const channel = open(this.address, {
       dialing: (slowStep) => (this.slowStep = () => (this.isOpen ? '' : slowStep())),
@@ -134,9 +138,9 @@ export class Connection {
    */
   #awaitOpening(leftMs: number, totalMs: number): void {
     const { environment } = this.#options;
-    const responseTimeoutMs = this.#responseTimeoutMs;
     const begunAt = environment.now();
     this.#cancelConnectTimer = environment.setTimer(leftMs, () => {
+      const responseTimeoutMs = this.#responseTimeoutMs;
       if (this.#reachedAtMs !== undefined && totalMs < responseTimeoutMs) {
         this.#awaitOpening(responseTimeoutMs - totalMs, responseTimeoutMs);
       } else if (environment.now() - begunAt > leftMs * STALLED) {
@@ -146,7 +150,12 @@ export class Connection {
   }
 
   get #responseTimeoutMs(): number {
-    return this.#options.responseTimeoutMs ?? HANDSHAKE_FACTOR * this.#options.connectTimeoutMs;
+    const longMs = HANDSHAKE_FACTOR * this.#options.connectTimeoutMs;
+    const tripMs = Math.ceil((this.#reachedAtMs ?? this.#begunAtMs) - this.#begunAtMs);
+    return Math.max(
+      this.#options.responseTimeoutMs ?? longMs,
+      Math.min(longMs, HANDSHAKE_TRIPS * tripMs),
+    );
   }
 
   get isOpen(): boolean {

@@ -68,6 +68,10 @@ const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
 const MIN_UPTIME_MS = 100;
 /** Time before the client tries again to connect to a leader that it could not reach. */
 const LEADER_RETRY_MS = 2_000;
+/** The same behind a load balancer, where each attempt may cost a timeout. */
+const HIDDEN_LEADER_RETRY_MS = 30_000;
+/** How often in a round a load balancer is dialed again because it has chosen a spare. */
+const MAX_SPARES = 16;
 /** Maximum number of leader redirects that the client follows within `LEADER_RETRY_MS`. */
 const MAX_LEADERS_TRIED = 8;
 /**
@@ -106,6 +110,7 @@ export class Connector {
    */
   #round: string[] | undefined = undefined;
   #failedRounds = 0;
+  #sparesMet = 0;
   #search: Search = NO_SEARCH;
   #cancelBackoff: (() => void) | undefined = undefined;
   #leader = '';
@@ -335,6 +340,7 @@ export class Connector {
 
   #roundFailed(): void {
     this.#round = undefined;
+    this.#sparesMet = 0;
     this.#markClusterLost(true);
     const { endpoints, environment, events } = this.#options;
     void endpoints.rediscover();
@@ -427,6 +433,7 @@ export class Connector {
   #adopt(connection: Connection): void {
     const before = this.#main;
     this.#main = connection;
+    this.#sparesMet = 0;
     this.#search = NO_SEARCH;
     this.#mainSince = this.#options.environment.now();
     connection.revive();
@@ -458,8 +465,13 @@ export class Connector {
       for (const address of this.#avoidUntil.keys()) {
         if (!this.#isAvoided(address)) this.#avoidUntil.delete(address);
       }
-      this.#avoidUntil.set(connection.address, environment.now() + LEADER_RETRY_MS);
+      const forMs = endpoints.mayBeBalancer ? HIDDEN_LEADER_RETRY_MS : LEADER_RETRY_MS;
+      this.#avoidUntil.set(connection.address, environment.now() + forMs);
     }
+    // A spare cannot check a login, and names the leader instead.
+    const isDeadEnd = !wasMain && endpoints.mayBeBalancer && this.#isAvoided(connection.leader);
+    if (isDeadEnd && !this.#closed && this.#sparesMet++ < MAX_SPARES)
+      return this.#connectTo(connection.address);
     if (this.#main === undefined) this.#connectNext();
     else if (this.#search.type === 'dialing') this.#searchAt(this.#search.left);
   }

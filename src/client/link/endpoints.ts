@@ -24,6 +24,8 @@ export class Endpoints {
   #reachesMembers = false;
   /** Why discovery returned no address; undefined if it returned some, or is not configured. */
   discoveryFault: string | undefined;
+  /** An endpoint whose name has been looked up, with which a new client begins. */
+  resolved: string | undefined;
 
   constructor(given: readonly string[], environment: ClientEnvironment, discovery?: Discovery) {
     this.#given = given;
@@ -79,7 +81,9 @@ export class Endpoints {
 
   /** The preferred addresses, beginning with a random one, so that clients spread over them. */
   get shuffled(): readonly string[] {
-    return this.#rotated(this.preferred);
+    const isResolved = (one: string): number =>
+      Number(this.#members.length === 0 && one === this.resolved);
+    return this.#rotated(this.preferred).toSorted((a, b) => isResolved(b) - isResolved(a));
   }
 
   #rotated(addresses: readonly string[]): string[] {
@@ -113,6 +117,11 @@ export class Endpoints {
       { length: Math.ceil(REDIALS_AFTER_SILENCE / shuffled.length) },
       () => shuffled,
     ).flat();
+  }
+
+  /** Whether the client has one endpoint, and has never reached a member at its own address. */
+  get mayBeBalancer(): boolean {
+    return !this.#reachesMembers && this.named.length === 1;
   }
 
   /** Whether this is a member's own address, although the client has only used others so far. */

@@ -355,7 +355,10 @@ export class RetryingLink implements Link {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
       // An embedded node may have been installed again, in a cluster of a lower level.
       if (error.code === 'invalid-command') this.#connector.level = 0;
-      if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
+      // Only a spare knows the leader and still cannot forward.
+      if (error.code === 'no-leader' && error.leader !== undefined)
+        this.#connector.failOver(connection);
+      else if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
     },
     onNoResponse: (connection, forMs) => {
       if (forMs >= MIN_NO_RESPONSE_MS) this.#countFailure(connection);
