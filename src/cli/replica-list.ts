@@ -30,7 +30,7 @@ export async function listReplicas(
     otherCluster?.status?.replica?.otherCluster ?? (replicas[0] ? '' : own[0]?.waitsFor);
   if (warning) process.stderr.write(`warning: ${oneLine(warning)}\n`);
   if (replicas.length > 0 && !statuses.some(({ status }) => status?.role === 'leader')) {
-    const text = 'no leader responds: these are the members as last reported';
+    const text = 'no leader responds at its own address: these are the members as last reported';
     process.stderr.write(`warning: ${text}; if that lasts, check \`holdfast status --all\`\n`);
   }
   // No leader has reported the replicas yet, or the leader is a node with fixed peers.

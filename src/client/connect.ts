@@ -288,7 +288,7 @@ function endpointsOf(
  * attempt.
  */
 function connectTimeoutMs({ endpoints, registry }: ConnectSettings): number {
-  const share = registry.requestTimeoutMs / (endpoints.length + 1);
+  const share = Math.floor(registry.requestTimeoutMs / (endpoints.length + 1));
   return Math.max(MIN_CONNECT_TIMEOUT_MS, Math.min(share, MAX_CONNECT_TIMEOUT_MS));
 }
 
