@@ -29,7 +29,7 @@ async function bootstrap(route: (address: string) => string, settings = {}): Pro
     Holdfast.start({ id: 'b', peers, settings, ...common(lines) }),
   ]);
   await using first = nodes[0];
-  await using _second = nodes[1];
+  await using _ = nodes[1];
   await first.registry.put('key', 'value', { timeout: '60s' });
   return lines.join('\n');
 }

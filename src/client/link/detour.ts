@@ -99,7 +99,8 @@ export class Detour {
       if (!isCutOff(response)) return this.#enter({ type: 'home' });
       this.#checkLater();
       // The leader comes last, since the link to it is the one that has failed.
-      const rank = (address: string): number => Number(address === home.leader);
+      const { leader } = home;
+      const rank = (address: string): number => Number(address === leader);
       if (this.#phase.type === 'observing')
         this.#dial(addresses.toSorted((a, b) => rank(a) - rank(b)));
     });
