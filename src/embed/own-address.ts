@@ -102,8 +102,8 @@ function solePrivateIp(): string | undefined {
 
 /** Prefers IPv4, since a firewall may not cover an IPv6 address that nobody meant to use. */
 async function preferredIp(host: string): Promise<string> {
-  const found = isIP(host) === 0 ? await lookupHost(host) : [];
-  return (found.find(({ family }) => family === 4) ?? found[0])?.address ?? host;
+  const found = await lookupHost(host);
+  return (found.find(({ family }) => family === 4) ?? found[0]!).address;
 }
 
 /** Returns the source address of the route to `ip`. Connecting a UDP socket sends no packet. */
