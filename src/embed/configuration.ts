@@ -2,6 +2,7 @@ import { RELEASE } from '../base/index.ts';
 import type { HttpOptions } from './http-options.ts';
 import type { ServerOptions } from '../server/index.ts';
 import { resolveOptions } from '../server/lifecycle/server-options.ts';
+import { isOfSecret } from '../wire/index.ts';
 
 /** The options that a node runs with, defaults included. It leaves out all secrets. */
 export function shownConfiguration(
@@ -22,6 +23,7 @@ export function shownConfiguration(
     http,
     etcd,
     audit: options.audit,
+    hasSecret: isOfSecret(tls),
     tls: tls !== undefined && {
       requiresCertificates: tls.ca !== undefined && tls.clientCertificates !== 'optional',
       serverName: tls.serverName,

@@ -20,6 +20,8 @@ import type { Metric } from '../metrics/index.ts';
 import { processMetrics } from './process-metrics.ts';
 import { membersOf, type ServerOptions } from '../server/index.ts';
 import { provenTls, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
+import { isOfSecret, secretTls } from '../wire/index.ts';
+import type { SecretOptions } from './exposure.ts';
 import type { NodeLeadership, LeadershipOptions, Leaderships } from './leaderships.ts';
 import type { NodeStop } from './node-stop.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
@@ -93,7 +95,7 @@ export interface EmbeddedNode extends AsyncDisposable {
   saveSnapshot(): Promise<number>;
   /**
    * The earliest expiry of the node's certificate and the CAs in its chain, in ms since 1970;
-   * undefined without TLS.
+   * undefined without the option `tls`.
    */
   readonly certificateExpiresAt: number | undefined;
   /**
@@ -268,6 +270,10 @@ export function renewCertificates(
       'this node was started without TLS: restart it with the option `tls`',
     );
   }
+  if (isOfSecret(present)) {
+    const rule = 'a node with a secret has no certificates to renew';
+    throw new HoldfastError('invalid-argument', `${rule}: restart it to replace the secret`);
+  }
   present.renew(next, owner);
 }
 
@@ -284,11 +290,13 @@ export function callOptions(
   return { timeoutMs: parseDuration(options.timeout, 'timeout') };
 }
 
-/** Reads and proves the option `tls` of a node with fixed peers, after `resolveOptions`. */
+/** Reads and proves `tls` or `secret` of a node with fixed peers, after `resolveOptions`. */
 export function memberTls(
-  { tls, peers }: Pick<ServerOptions, 'tls' | 'peers'>,
+  options: Pick<ServerOptions, 'tls' | 'peers'> & SecretOptions,
   log?: NodeLogger,
 ): RenewableTls | undefined {
-  const node = Object.keys(peers).length === 1 ? 'single' : 'member';
+  const derived = secretTls(options);
+  const tls = derived ? ({ ...derived, peerCertificates: 'id' } as const) : options.tls;
+  const node = Object.keys(options.peers).length === 1 ? 'single' : 'member';
   return tls && provenTls(tls, node, log);
 }

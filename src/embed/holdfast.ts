@@ -3,6 +3,7 @@ import type { RegistryOptions } from '../client/index.ts';
 import { registrySettings } from '../client/values/settings.ts';
 import { memberTls } from './embedded-node.ts';
 import { isEtcdOn } from './etcd-gateway.ts';
+import { exposureCheck, type SecretOptions } from './exposure.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
 import type { ServerOptions, ServiceLimits } from '../server/index.ts';
@@ -24,10 +25,10 @@ import { startThreadNode, type ThreadOptions } from './thread/start-thread.ts';
 import { NodeLogger, type NodeSettings, type StateMachine } from '../node/index.ts';
 
 /** The options of every node. */
-export interface StartOptions extends Omit<
-  ServerOptions,
-  'peers' | 'limits' | 'serviceLimits' | 'machines' | 'audit'
-> {
+export interface StartOptions
+  extends
+    SecretOptions,
+    Omit<ServerOptions, 'peers' | 'limits' | 'serviceLimits' | 'machines' | 'audit'> {
   /**
    * The initial members with their addresses, this node included: the same list on each node.
    * Absent: this node is a single-node cluster. Empty: it joins an existing cluster, once it has
@@ -122,6 +123,8 @@ const ofAll = {
   store: true,
   settings: true,
   tls: true,
+  secret: true,
+  insecure: true,
   holdLevel: true,
   skipEntries: true,
   http: true,
@@ -350,7 +353,7 @@ export interface CheckedOptions {
 
 /**
  * Validates the options as `start` does, without starting a node. The option `log` receives the
- * warnings about certificates.
+ * warnings about certificates and open ports.
  *
  * @throws HoldfastError `invalid-argument` for invalid options
  */
@@ -365,8 +368,9 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
     if (named.stateMachine !== undefined) checkMachine(named.stateMachine);
     resolved = resolveOptions(named);
     memberTls(named, log);
-    httpBinding(named.http, named.listen);
   }
+  const listen = options.listen ?? resolved.address;
+  exposureCheck(options, httpBinding(options.http, listen), log?.write)(listen);
   registrySettings(options.registry ?? {});
   resolveShutdown(options.shutdown);
   isEtcdOn(options.etcd);

@@ -12,13 +12,15 @@ import type { NodeLogger } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { trackConnections, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import type { HttpHandler } from '../transport/index.ts';
+import { exposureCheck, isLocalOnly, type SecretOptions } from './exposure.ts';
 import { gateways } from './gateways.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { awaitOwnName, listenAtOwnAddress } from './own-address.ts';
 
 type AddressOption = 'id' | 'listen' | 'advertise' | 'peers' | 'routes';
 
-export interface ListenerOptions extends Pick<ServerOptions, AddressOption | 'tls' | 'signal'> {
+export interface ListenerOptions
+  extends SecretOptions, Pick<ServerOptions, AddressOption | 'tls' | 'signal'> {
   readonly http?: boolean | Partial<HttpOptions>;
   readonly etcdVersion?: string;
   readonly settings?: { readonly electionTimeoutMs?: number };
@@ -37,7 +39,8 @@ export interface HttpListener {
   starting(progress: () => string | undefined): void;
   /**
    * Called when a replica has found its address.
-   * @throws HoldfastError `invalid-argument` if HTTP has a separate port there
+   * @throws HoldfastError `invalid-argument` if HTTP has a separate port there, or if `insecure`
+   * forbids the address
    */
   foundAddress(listen: string, advertise: string): void;
   /** Serves HTTP on the node's own port before the node listens there, if it serves any. */
@@ -61,6 +64,8 @@ export async function openHttpListener(
   const { listen, advertise = listen } = options;
   const binding = httpBinding(options.http, listen);
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
+  const checkExposure = exposureCheck(options, binding, log);
+  checkExposure(listen || advertise);
   const names = hostsOf([listen, advertise]);
   for (const host of hostsOf([listen || advertise])) await awaitOwnName(host, options.signal, log);
   const connections = trackConnections(log, limits, options.settings);
@@ -83,13 +88,19 @@ export async function openHttpListener(
   };
   const shown = binding.type !== 'off' && binding.hasPage ? 'page' : 'programs';
   let onHttp: HttpListener['onHttp'];
-  if (binding.type === 'node') onHttp = await openServer({ shown, mounted });
+  const hasSecret = options.secret !== undefined;
+  // With a secret, `holdfast page` reads the page from the node's port.
+  const isOnNodePort = binding.type === 'node' || (hasSecret && shown === 'page');
+  if (isOnNodePort) onHttp = await openServer({ shown, mounted });
   else if (mounted !== undefined) onHttp = await openServer({ shown: 'etcd', mounted });
   let port: OwnPort | undefined;
   if (binding.type === 'own') {
-    const tls = binding.tls === false ? undefined : options.tls;
+    const tls = (binding.tls ?? !hasSecret) ? options.tls : undefined;
+    // A proxy on this machine, as in a service mesh, makes requests from the network look local.
+    const hidesPage = hasSecret && !isLocalOnly(binding.listen.host);
+    const serve = await openServer({ shown: hidesPage ? 'programs' : shown });
     const { openPort } = await gateways.http();
-    port = await openPort(binding.listen, tls, connections, await openServer({ shown }));
+    port = await openPort(binding.listen, tls, connections, serve);
     log('info', `serves HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
   }
   return {
@@ -100,6 +111,7 @@ export async function openHttpListener(
     },
     foundAddress: (...found) => {
       httpBinding(options.http, found[0]);
+      checkExposure(listen || found[1]);
       names.splice(0, names.length, ...hostsOf(found));
     },
     openInterimPort: async (where) => {

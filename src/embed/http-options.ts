@@ -9,7 +9,8 @@ export interface HttpOptions {
   readonly listen: string;
   /**
    * Whether this port uses TLS, with the node's certificate; by default it does if the node has
-   * one. Without TLS, only programs on this machine can see keys, locks and sessions there.
+   * `tls`. Without TLS, only programs on this machine can see keys, locks and sessions there.
+   * With `secret`, the port has the live page only if it listens on loopback.
    */
   readonly tls?: boolean;
   /**

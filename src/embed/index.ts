@@ -13,6 +13,7 @@ export { backupStore, type StoreBackup, type StoreBackupOptions } from './backup
 export { restoreBackup, type RestoredBackup, type RestoreOptions } from './restore-backup.ts';
 export type { EtcdImport } from './restore-source.ts';
 export type { CertificateTexts } from '../transport/index.ts';
+export type { SecretOptions } from './exposure.ts';
 export type { HttpOptions } from './http-options.ts';
 export type { LeadingNode, NodeLeadership, LeadershipOptions } from './leaderships.ts';
 export type {

@@ -43,7 +43,7 @@ import type { GatewayBackpressure } from './connections/gateway-backpressure.ts'
 import { membersOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
 import { type NodeCapacity, UserLimiter } from './requests/user-limits.ts';
 import { WatchHub } from './watches/watch-hub.ts';
-import { rejectHello, showsSameNames, type LoginKeys } from '../wire/index.ts';
+import { rejectHello, isOfSecret, showsSameNames, type LoginKeys } from '../wire/index.ts';
 
 export interface RegistryServiceOptions {
   readonly node: RaftNode;
@@ -265,11 +265,11 @@ export class RegistryService {
     return this.#context.logins.nodeKeys;
   }
 
-  /** Whether the connection presents a member's certificate, or the one that replicas share. */
+  /** Whether the connection presents a member's certificate, or one that all nodes share. */
   #isMember(socket: Socket): boolean {
     const { node, peerRule, replica, tls } = this.#options;
-    if (replica !== undefined && peerRule !== undefined && showsSameNames(socket, tls!.cert))
-      return true;
+    const isShared = isOfSecret(tls) || (replica !== undefined && peerRule !== undefined);
+    if (isShared && showsSameNames(socket, tls!.cert)) return true;
     return isMember(socket, peerRule, node.status().membership?.members ?? {});
   }
 

@@ -36,5 +36,6 @@ export {
   type PemTexts,
   type TlsInput,
 } from './pem.ts';
+export * from './secret.ts';
 export * from './secure-context.ts';
 export * from './self-handshake.ts';

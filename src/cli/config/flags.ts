@@ -157,6 +157,11 @@ const TABLE = {
     flag: '--skip-entry <tokens>',
     help: 'last resort: skip a log entry; see docs/operators/runbooks/failing-entry.md',
   },
+  insecure: {
+    rule: 'yesOrNo',
+    flag: '--insecure',
+    help: 'do not warn about listening beyond loopback without a secret or --tls-ca',
+  },
   'tls-ca': {
     rule: 'text',
     flag: '--tls-ca <file>',

@@ -35,6 +35,7 @@ export function startOptions(values: ConfigValues): OptionsOfConfig {
     holdLevel: values['hold-level'],
     ...(skipped === undefined ? {} : { skipEntries: skipped.split(',') }),
     ...(values.audit === undefined ? {} : { audit: values.audit }),
+    ...(values.insecure === undefined ? {} : { insecure: values.insecure }),
     http: httpOf(values),
     etcd: values.etcd,
     etcdVersion: values['etcd-version'],

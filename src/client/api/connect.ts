@@ -84,6 +84,11 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
    * it through restores.
    */
   readonly clusterId?: string;
+  /**
+   * The nodes' `secret`, instead of `tls`. Of several, in a list or separated by commas, the first
+   * is presented and all are accepted.
+   */
+  readonly secret?: string | readonly string[] | undefined;
   readonly tls?: ClientTls;
 }
 

@@ -9,7 +9,7 @@ import {
   plainRules,
   serverNameSchema,
 } from '../../protocol/index.ts';
-import { loadTls } from '../../wire/index.ts';
+import { loadTls, secretTls } from '../../wire/index.ts';
 import { parseDuration } from './arguments.ts';
 import { readTtl } from './ttl.ts';
 import type { Duration } from '../api/common.ts';
@@ -103,6 +103,7 @@ const connectFields = {
       'tls.cert and tls.key must be given together',
     )
     .optional(),
+  secret: z.unknown().optional(),
   user: z
     .string('user must be a string')
     .min(1, 'user must not be empty')
@@ -138,14 +139,15 @@ export function connectSettings(options: ConnectOptions | DiscoverOptions): Conn
   if (!parsed.success) throw invalid('connect options', parsed.error);
   const { endpoints = [], discover, clusterName, clusterId } = parsed.data;
   const discovery = discover === undefined ? undefined : discoveryOf(discover as Discover);
-  if (options.tls !== undefined) loadTls(options.tls);
+  const tls = secretTls(options) ?? options.tls;
+  if (tls !== undefined) loadTls(tls);
   const registry = settingsOf(parsed.data);
   return {
     endpoints,
     discovery,
     clusterName,
     clusterId,
-    tls: options.tls,
+    tls,
     login: options,
     registry,
   };

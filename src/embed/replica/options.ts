@@ -9,6 +9,7 @@ import { httpBinding } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { provenTls, type RenewableTls } from '../../transport/index.ts';
+import { secretTls } from '../../wire/index.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
 
 /** The options that replicas have instead of `id` and `peers`. */
@@ -98,11 +99,12 @@ const schema = z.object({
     .optional(),
 });
 
-/** Reads and proves the option `tls` of a replica, after `resolveDiscovery` has validated it. */
+/** Reads and proves `tls` or `secret` of a replica, after `resolveDiscovery`. */
 export function replicaTls(
-  { tls, discover }: Pick<ReplicaSetup, 'tls' | 'discover'>,
+  { discover, ...options }: Pick<ReplicaSetup, 'tls' | 'secret' | 'discover'>,
   log?: NodeLogger,
 ): RenewableTls | undefined {
+  const tls = secretTls(options) ?? options.tls;
   // Only a list shows in advance that there are other replicas.
   const node = Array.isArray(discover) && discover.length > 1 ? 'replica' : 'single';
   return tls && provenTls({ ...tls, peerCertificates: 'id' }, node, log);

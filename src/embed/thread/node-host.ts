@@ -5,7 +5,7 @@ import { defaultSettings, type LogLevel } from '../../node/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { DEFAULT_CLUSTER_NAME } from '../../server/lifecycle/server-options.ts';
 import { callGuarded } from '../../system/index.ts';
-import { dnsServersInUse } from '../../wire/index.ts';
+import { dnsServersInUse, secretTls } from '../../wire/index.ts';
 import { ClientNode } from '../client-node.ts';
 import type { LeadingNode } from '../leaderships.ts';
 import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
@@ -21,7 +21,7 @@ import { shareLeadership } from './shared-leadership.ts';
 
 export type HostOptions = Pick<
   RegistryNodeSetup,
-  'log' | 'signal' | 'tls' | 'clusterName' | 'machines' | 'settings'
+  'log' | 'signal' | 'tls' | 'secret' | 'clusterName' | 'machines' | 'settings'
 >;
 
 /**
@@ -69,12 +69,7 @@ export class NodeHost implements NodeCalls {
   }
 
   async start(): Promise<StartedNode> {
-    const {
-      log: own,
-      signal: given,
-      tls,
-      clusterName = DEFAULT_CLUSTER_NAME,
-    } = { ...this.#options };
+    const { log: own, signal: given, clusterName = DEFAULT_CLUSTER_NAME } = { ...this.#options };
     const log = (level: LogLevel, line: string): void => {
       this.#program.notify('log', level, line);
       callGuarded('`log`', () => own?.(level, line));
@@ -91,6 +86,7 @@ export class NodeHost implements NodeCalls {
       requestTimeoutMs: this.#setting('requestTimeoutMs'),
       stopTimeoutMs: this.#setting('stopTimeoutMs'),
     };
+    const tls = secretTls(this.#options) ?? this.#options.tls;
     const dnsServers = dnsServersInUse();
     return { id, address, status: node.status(), clusterName, tls, dnsServers, ...settings };
   }

@@ -11,6 +11,7 @@ import {
   haveSameNames,
   hostOf,
   ignoredIn,
+  isOfSecret,
   namesHost,
   namesId,
   readTls,
@@ -105,6 +106,7 @@ export class RenewableTls implements TlsOptions {
    * certificates takes about a millisecond.
    */
   get #end(): CertificateExpiry | undefined {
+    if (isOfSecret(this)) return undefined;
     return (this.#knownExpiry ??= firstExpiry(this.cert, this.ca));
   }
 

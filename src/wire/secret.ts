@@ -1,0 +1,72 @@
+/** Reads the option `secret`. No error here quotes a secret, or text that might be one. */
+import { readFileSync } from 'node:fs';
+import { HoldfastError } from '../base/index.ts';
+import { certificatesOf, SECRET_HOST, type SecretTls } from './secret-certificates.ts';
+
+/** Anybody who reaches a port gets a certificate, against which guesses can be tried offline. */
+const MIN_CHARS = 32;
+export const MAKE_SECRET = 'make one with `openssl rand -hex 32`';
+
+/**
+ * Returns the TLS options that `secret` stands for; undefined without a secret.
+ * @throws HoldfastError `invalid-argument`
+ */
+export function secretTls(options: { secret?: unknown; tls?: unknown }): SecretTls | undefined {
+  const { secret, tls } = options;
+  if (secret === undefined) return undefined;
+  if (tls !== undefined) {
+    throw invalid('secret and tls exclude each other, since a secret sets up TLS: remove one');
+  }
+  const texts: unknown[] = [secret].flat();
+  if (!texts.every((text) => typeof text === 'string')) {
+    throw invalid('secret must be a string, or a list of strings');
+  }
+  // `trim` also removes byte order marks.
+  const parts = texts.flatMap((text) => text.split(',')).map((part) => part.trim());
+  const secrets = parts.filter((part) => part !== '');
+  if (secrets.length === 0 || secrets.some(({ length }) => length < MIN_CHARS)) {
+    const which = secrets.length > 1 ? 'commas separate secrets, and each' : 'a secret';
+    throw invalid(`${which} must have at least ${MIN_CHARS} characters: ${MAKE_SECRET}`);
+  }
+  if (secrets.some((one) => /[^ -~]/.test(one))) {
+    throw invalid(`a secret must be one line of ASCII, and commas separate two: ${MAKE_SECRET}`);
+  }
+  return certificatesOf([...new Set(secrets)]);
+}
+
+/** Whether TLS options come from `secretTls`. It also holds for a copy, as on another thread. */
+export function isOfSecret(tls: object | undefined): boolean {
+  return tls !== undefined && 'serverName' in tls && tls.serverName === SECRET_HOST;
+}
+
+/**
+ * Reads HOLDFAST_SECRET, or the file in HOLDFAST_SECRET_FILE. An empty variable counts as unset.
+ * @throws HoldfastError `invalid-argument` if both are set, or as `secretInFile` does
+ */
+export function secretFromVariables(env: Record<string, string | undefined>): string | undefined {
+  const { HOLDFAST_SECRET: text, HOLDFAST_SECRET_FILE: file } = env;
+  if (text && file) throw invalid('HOLDFAST_SECRET and HOLDFAST_SECRET_FILE are set: unset one');
+  return file ? secretInFile(file, 'HOLDFAST_SECRET_FILE') : text || undefined;
+}
+
+/**
+ * @param place names the file in errors, since `path` may be a secret that was given by mistake
+ * @throws HoldfastError `invalid-argument` if the file is unreadable or empty
+ */
+export function secretInFile(path: string, place: string): string {
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw invalid(`${place}: cannot read that file (${code}): check its path and permissions`);
+  }
+  // Windows PowerShell writes UTF-16.
+  const text = bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8').trim();
+  if (text === '') throw invalid(`${place}: that file has no secret: ${MAKE_SECRET}`);
+  return text;
+}
+
+function invalid(message: string): HoldfastError {
+  return new HoldfastError('invalid-argument', message);
+}
