@@ -56,3 +56,4 @@ export * from './unreachable.ts';
 export * from './wrong-program.ts';
 export { SharedCall } from './shared-call.ts';
 export * from './growing-timeouts.ts';
+export * from './address-lists.ts';

@@ -1,14 +1,14 @@
 /** The common part of all client commands: the global options, and a connected client. */
 import type { Command } from 'commander';
 import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, parseAddresses, parseDiscover } from '../base/index.ts';
 import { withoutLogin } from './cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './login.ts';
 import { durationOption, numberOption } from './option-values.ts';
 import { type Format, parseFormat } from './output.ts';
 import { pathInVariable } from './paths.ts';
-import { parseAddresses, parseDiscover } from './peers.ts';
+import { projectService } from './project-service.ts';
 import { errorWithFileNames, readTlsFiles, withFileNames, type TlsFlags } from './tls-files.ts';
 
 export { durationOption, numberOption, ttlOption } from './option-values.ts';
@@ -72,17 +72,19 @@ interface GlobalFlags extends TlsFlags {
 
 /**
  * Returns where to discover replicas; undefined to use the endpoints. Flags override variables.
- * HOLDFAST_ENDPOINTS overrides HOLDFAST_DISCOVER, which may have been set only for `serve`.
+ * HOLDFAST_ENDPOINTS overrides HOLDFAST_DISCOVER, which may have been set only for `serve`. With
+ * neither, a service that runs in this project comes before the default endpoints.
  */
 function discoverOf(command: Command, { discover }: GlobalFlags): Discover | undefined {
   const hasEndpoints = command.getOptionValueSourceWithGlobals('endpoints') === 'cli';
-  if (discover !== undefined) {
-    if (!hasEndpoints) return parseDiscover(discover);
+  if (discover !== undefined && hasEndpoints) {
     throw usageError('--endpoints and --discover are two ways to find nodes: give one of them');
   }
-  const variable = process.env['HOLDFAST_DISCOVER'];
   const isOverridden = hasEndpoints || process.env['HOLDFAST_ENDPOINTS'] !== undefined;
-  return isOverridden || !variable ? undefined : parseDiscover(variable);
+  if (discover === undefined && isOverridden) return undefined;
+  const where = discover ?? (process.env['HOLDFAST_DISCOVER'] || undefined);
+  const isLocal = where === 'local';
+  return where === undefined || isLocal ? projectService(isLocal) : parseDiscover(where);
 }
 
 async function globalOptions(command: Command, flags: GlobalFlags): Promise<GlobalOptions> {

@@ -15,7 +15,13 @@ import { settledWithin } from './time/waiting.ts';
 import { MAX_TIMEOUT_FACTOR } from './link/connector.ts';
 import { SILENCE_MS } from './link/connection.ts';
 import { programNamed, systemClientEnvironment } from './time/environment.ts';
-import { type Link, type LinkRequest, type OpenEndpoint, statusIn } from './link/link.ts';
+import {
+  type Link,
+  type LinkRequest,
+  type OpenEndpoint,
+  type Route,
+  statusIn,
+} from './link/link.ts';
 import { type ConnectSettings, connectSettings } from './values/settings.ts';
 import { parseDuration } from './values/arguments.ts';
 import { RegistryClient } from './registry-client.ts';
@@ -160,6 +166,11 @@ export function connectWith(settings: ConnectSettings): NodeBoundClient {
   return new ClusterClient(settings);
 }
 
+/** Lends the connections of a client that this module has created to another registry. */
+export function routeOf(client: object): Route {
+  return ClusterClient.routeOf(client as ClusterClient);
+}
+
 /**
  * Returns the settings with the currently discovered addresses added to the endpoints.
  * @throws HoldfastError `connection-lost` if there is no address at all
@@ -265,7 +276,7 @@ async function resolved(endpoint: string): Promise<void> {
   await lookupHost(parseAddress(endpoint).host);
 }
 
-function endpointsOf(
+export function endpointsOf(
   settings: ConnectSettings,
   pin: ClusterPin | undefined,
   timeoutMs: number,
@@ -332,6 +343,10 @@ class ClusterClient implements NodeBoundClient {
     const { registry } = settings;
     this.registry = new RegistryClient(this.#link, systemClientEnvironment, registry, members);
     this.#replicas = new ReplicaRepair(this.registry, members, registry);
+  }
+
+  static routeOf(client: ClusterClient): Route {
+    return { link: client.#link, open: client.#open };
   }
 
   get jobs(): ClientJobs {

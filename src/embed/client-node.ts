@@ -135,6 +135,10 @@ export abstract class ClientNode implements HoldfastNode {
     return this.client.reinstall(id, options);
   }
 
+  get localMachines(): LocalMachines {
+    return this.#parts.machines;
+  }
+
   get leading(): Leaderships {
     return this.#parts.leaderships;
   }

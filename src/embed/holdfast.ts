@@ -16,6 +16,8 @@ import {
 } from './state-machine-node.ts';
 import { replicaTls, resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
+import type { HoldfastService, ServiceOptions } from './service/api.ts';
+import { serviceNamed } from './service/process-services.ts';
 import { resolveShutdown, type ShutdownOptions } from './shutdown/options.ts';
 import type { Stoppable } from './node-stop.ts';
 import { Participant } from './shutdown/participant.ts';
@@ -148,7 +150,7 @@ const REGISTRY_NAMES = optionNames<RegistryNodeOptions>({
   ...ofRegistry,
   stateMachine: true,
 });
-const REPLICA_NAMES = optionNames<ReplicaOptions>({
+const ofReplica = {
   discover: true,
   create: true,
   voters: true,
@@ -159,6 +161,16 @@ const REPLICA_NAMES = optionNames<ReplicaOptions>({
   restore: true,
   ...ofAll,
   ...ofRegistry,
+} as const;
+const REPLICA_NAMES = optionNames<ReplicaOptions>(ofReplica);
+const { clusterName: _name, signal: _signal, ...ofService } = ofReplica;
+const SERVICE_NAMES = optionNames<ServiceOptions>({
+  ...ofService,
+  endpoints: true,
+  data: true,
+  user: true,
+  password: true,
+  token: true,
 });
 const THREAD_NAMES = optionNames<ThreadOptions>({
   thread: true,
@@ -172,6 +184,23 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
   registry: true,
   stateMachine: true,
 });
+
+/**
+ * Returns this process's part in the service with that name: the same object at each call, also in
+ * a reloaded module or another bundle. It starts nothing. The environment chooses where the data
+ * live: see docs/developers/how-to/production.md.
+ *
+ * @throws HoldfastError `invalid-argument` for an invalid name or an unknown option
+ * @example
+ * export const node = Holdfast.service('shop');
+ * node.jobs.cron('report', '0 2 * * *', sendReport);
+ * // Where the server starts:
+ * await node.start();
+ */
+function service(name: string, options?: ServiceOptions): HoldfastService {
+  if (options !== undefined) checkKnownOptions('Holdfast.service', options, SERVICE_NAMES);
+  return serviceNamed(name, options);
+}
 
 /**
  * Starts a node in this process. Resolves when the node takes part in its cluster; it may not have
@@ -379,9 +408,10 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   return { address, settings, serviceLimits };
 }
 
-/** Starts nodes in your process: see `Holdfast.start`. */
+/** Starts nodes in your process: see `Holdfast.service` and `Holdfast.start`. */
 export const Holdfast: {
+  readonly service: typeof service;
   readonly start: typeof start;
   readonly serveThread: typeof serveThread;
   readonly check: typeof check;
-} = { start, serveThread, check };
+} = { service, start, serveThread, check };

@@ -25,6 +25,7 @@ export type {
 } from './local-machines.ts';
 export type { HoldfastNode, StopOptions } from './registry-node.ts';
 export type { DiscoveryOptions } from './replica/options.ts';
+export type { HoldfastService, ServiceOptions, ServiceStatus } from './service/api.ts';
 export type { Drain } from './shutdown/drains.ts';
 export type { ShutdownOptions } from './shutdown/options.ts';
 export type { ThreadOptions } from './thread/start-thread.ts';

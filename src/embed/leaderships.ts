@@ -19,6 +19,7 @@ export class Leaderships {
   readonly #leased: LeadershipFeed;
   #led: { readonly term: number; readonly lease: LeaderLease } | undefined;
   #onChange: OnChange | undefined;
+  #follower: Leaderships | undefined;
   /** Whether the program has ever asked. Until then the node need not keep its lease current. */
   #isWatched = false;
   #isOver = false;
@@ -37,7 +38,14 @@ export class Leaderships {
     if (leads) this.#led = { term, lease };
     if (leads && this.#isWatched) this.#watch();
     this.terms.changed(this.#led?.term);
+    this.#follower?.changed(this.#led?.term, lease);
   };
+
+  /** Passes these leaderships on to those of a service, which outlive this node. */
+  forwardTo(follower: Leaderships): void {
+    this.#follower = follower;
+    follower.changed(this.#led?.term, this.#led?.lease);
+  }
 
   /** Ends all iterations, once the node has stopped. */
   end(): void {

@@ -15,7 +15,10 @@ export interface LocalMachine {
   readonly guest: () => unknown;
   /** False while the node does not serve the machine, since its results differ from the log's. */
   readonly isServed: () => boolean;
-  readonly status: () => NodeStatus;
+  /** Whether a second handler of effects replaces the first, as in a reloaded module. */
+  readonly replacesHandler?: boolean;
+  /** Returns undefined while a service runs no node in this process. */
+  readonly status: () => NodeStatus | undefined;
   /** Yields the terms that the node leads, until the node is stopped. */
   readonly leaderships: (options: LeadershipOptions) => AsyncIterable<NodeLeadership>;
   /**
@@ -80,7 +83,9 @@ interface HostRegistry {
 
 /** Provides the `LocalMachine` handles of one node, and awaits their work when the node stops. */
 export class LocalMachines {
-  readonly #registry: () => HostRegistry;
+  /** See `LocalMachine.replacesHandler`. */
+  replacesHandlers = false;
+  readonly registry: () => HostRegistry;
   readonly #leaderships: Leaderships;
   readonly #warn: (text: string) => void;
   readonly #timers: TimerSource;
@@ -99,14 +104,14 @@ export class LocalMachines {
     this.#timers = timers;
     this.#thread = thread;
     this.#warn = warn;
-    this.#registry = registry;
+    this.registry = registry;
     this.#leaderships = leaderships;
   }
 
   /** Converts the definition for a client, adding the calls that only this node can serve. */
   withLocal<Calls>(
     { name, callsOn }: LocalDefinition<Calls>,
-    status: () => NodeStatus,
+    status: () => NodeStatus | undefined,
   ): NamedMachine<Calls> {
     if (typeof callsOn !== 'function') {
       throw new HoldfastError(
@@ -136,13 +141,14 @@ export class LocalMachines {
     this.#stopping.abort();
   }
 
-  #find(name: string, status: () => NodeStatus): LocalMachine {
+  #find(name: string, status: () => NodeStatus | undefined): LocalMachine {
     const known = this.#machines.get(name);
     if (known !== undefined) return known;
     const machine: LocalMachine = {
-      guest: () => this.#registry().machineOf(name),
+      guest: () => this.registry().machineOf(name),
       status,
-      isServed: () => this.#registry().serves(name),
+      replacesHandler: this.replacesHandlers,
+      isServed: () => this.registry().serves(name),
       leaderships: ({ signal }) => {
         const { signal: stopping } = this.#stopping;
         const ends = signal === undefined ? stopping : AbortSignal.any([signal, stopping]);

@@ -31,7 +31,7 @@ import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
 import { NodeLogger, type RaftNode } from '../node/index.ts';
 import { registryView } from './http-view.ts';
-import { Leaderships } from './leaderships.ts';
+import { Leaderships, type LeadingNode } from './leaderships.ts';
 import { LocalMachines, type LocalDefinition } from './local-machines.ts';
 import { NodeStop, type Stoppable } from './node-stop.ts';
 import { PageRegistries } from './page-registries.ts';
@@ -110,8 +110,13 @@ interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStartin
   readonly skipSnapshot: AbortSignal;
 }
 
+/** A node with the members that a shutdown and a service use, and no program. */
+export interface StartedRegistry extends HoldfastNode, Stoppable, LeadingNode {
+  readonly localMachines: LocalMachines;
+}
+
 export interface ServedRegistry {
-  readonly node: HoldfastNode & Stoppable;
+  readonly node: StartedRegistry;
   readonly server: RunningServer;
   readonly view: HttpNode;
   readonly peers: () => Peers;
@@ -232,7 +237,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly stopper: NodeStop;
   readonly #server: RunningServer;
   readonly #parts: EmbeddedParts;
-  readonly #machines: LocalMachines;
+  readonly localMachines: LocalMachines;
   readonly #etcd: EtcdApiServer | undefined;
   readonly #skipSnapshot: AbortSignal | undefined;
 
@@ -251,7 +256,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.address = server.address;
     this.#server = server;
     this.#parts = parts;
-    this.#machines = new LocalMachines(
+    this.localMachines = new LocalMachines(
       () => server.registry.view,
       around.leaderships,
       (text) => around.log.write('warn', text),
@@ -263,7 +268,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
         now: () => around.environment.now(),
         program: {
           client: () => parts.registry,
-          effects: this.#machines,
+          effects: this.localMachines,
           leaderships: around.leaderships,
         },
         leave: (plan) => this.#leave(plan),
@@ -278,7 +283,9 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   }
 
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {
-    return this.#parts.registry.machine(this.#machines.withLocal(definition, () => this.status()));
+    return this.#parts.registry.machine(
+      this.localMachines.withLocal(definition, () => this.status()),
+    );
   }
 
   backup(options?: BackupOptions): AsyncIterable<Uint8Array> {

@@ -7,7 +7,12 @@ import type { RawMachine } from '../client/index.ts';
 import type { EffectLimits, LocalMachine } from '../embed/index.ts';
 import type { ListedEffect } from './effects/effect.ts';
 import { handleForThread, remoteHandling, type Handling } from './effects/handler-thread.ts';
-import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
+import {
+  handleInPlace,
+  handleOnce,
+  MANY_EFFECTS,
+  type EffectCalls,
+} from './effects/node-effects.ts';
 import { handlingOf, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { DefinedHostedMachine } from './hosted-machine.ts';
 import { CommandKind, decodeQueryResponse, encodeMessage, QueryKind } from './messages.ts';
@@ -71,7 +76,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   async #handle(handling: Handling<E>): Promise<void> {
     this.#hosted();
     const { leaderships, beforeStop, warn, isServed, timers, status } = this.#local;
-    await handleOnce(this.#local, {
+    await (this.#local.replacesHandler ? handleInPlace : handleOnce)<E>(this.#local, {
       leaderships,
       beforeStop,
       warn,

@@ -23,7 +23,7 @@ import {
 } from '../../protocol/index.ts';
 import { SETTING_TABLES } from '../../setting-tables.ts';
 import { ambiguousNumberError } from '../node-settings.ts';
-import { parseDiscover } from '../peers.ts';
+import { parseDiscover } from '../../base/address-lists.ts';
 import { STORE_KINDS } from '../store-choice.ts';
 import { FLAGS, type Flag, type FlagValues, type RuleValues } from './flags.ts';
 

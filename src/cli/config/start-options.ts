@@ -1,5 +1,5 @@
 /** Turns the configuration of `serve` into the options of `Holdfast.start`. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, parseDiscover } from '../../base/index.ts';
 import {
   Holdfast,
   MemoryLogStore,
@@ -11,7 +11,6 @@ import {
 } from '../../index.ts';
 import { readTlsFiles, tlsFiles } from '../tls-files.ts';
 import { usageError } from '../exit.ts';
-import { parseDiscover } from '../peers.ts';
 import { readText } from '../text-file.ts';
 import { GROUPS, type ConfigValues } from './schema.ts';
 import type { Given } from './sources.ts';

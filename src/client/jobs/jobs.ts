@@ -38,6 +38,8 @@ export class ClientJobs implements Jobs {
   readonly worker: JobWorker;
   /** Whether the nodes' disks go away with their processes. */
   isEphemeral = false;
+  /** Whether a second handler for a name replaces the first, as in a reloaded module. */
+  replacesHandlers = false;
   readonly #host: JobsHost;
   readonly #warned = new Set<string>();
   #hasCheckedStore = false;
@@ -122,9 +124,11 @@ export class ClientJobs implements Jobs {
   }
 
   #handle(settings: WorkSettings): JobHandler {
-    const queue = this.worker.add(settings);
-    const stop = async (options?: StopOptions): Promise<void> =>
-      await this.awaitStop(this.worker.remove(queue, drainOf(options)));
+    const queue = this.worker.add(settings, this.replacesHandlers);
+    const stop = async (options?: StopOptions): Promise<void> => {
+      const drainMs = drainOf(options);
+      if (queue.settings === settings) await this.awaitStop(this.worker.remove(queue, drainMs));
+    };
     return { stop, [Symbol.asyncDispose]: () => stop() };
   }
 
@@ -221,7 +225,9 @@ export class ClientJobs implements Jobs {
     this.#hasCheckedStore = true;
     const warn = (isLost: boolean): void => {
       const fact = `the waiting jobs of ${queue} and other queues are lost if all nodes stop`;
-      const remedy = 'To keep them, give each node a `store` on a lasting disk, like FileLogStore';
+      const remedy =
+        'To keep them, give each node a lasting disk: HOLDFAST_DATA for a service, or a `store` ' +
+        'like FileLogStore';
       if (isLost || this.isEphemeral) this.#host.environment.warn?.(`${fact}. ${remedy}`);
     };
     this.#host.isInMemory().then(warn, () => (this.#hasCheckedStore = false));

@@ -15,7 +15,7 @@ const RETRY_MS = 5_000;
 const MAX_WAIT_MS = 600_000;
 
 export class WorkedQueue {
-  readonly settings: WorkSettings;
+  settings: WorkSettings;
   readonly runs: Set<Run> = new Set();
   /** Resolves at the cluster's first response. */
   readonly registered: Promise<void>;
@@ -23,6 +23,9 @@ export class WorkedQueue {
   readonly #host: JobsHost;
   readonly #onDue: () => void;
   #isDue = true;
+  /** The settings of the last request, and of the last one that got a response. */
+  #asked: WorkSettings | undefined;
+  #received: WorkSettings | undefined;
   #plan: WantedJobs['plan'];
   /** Where the queue is declared and watched. A lower level may have ignored some options. */
   #declared: { session: WorkerSession; level: number; watching: AbortController } | undefined;
@@ -34,6 +37,12 @@ export class WorkedQueue {
     this.settings = settings;
     this.#onDue = onDue;
     this.registered = new Promise((resolve) => (this.#onRegistered = resolve));
+  }
+
+  /** Later runs get this handler, and count against one `concurrency` with the present ones. */
+  redeclare(settings: WorkSettings): void {
+    this.settings = settings;
+    this.#isDue = true;
   }
 
   /** Makes the next command ask for jobs. */
@@ -50,19 +59,22 @@ export class WorkedQueue {
   request(session: WorkerSession): WantedJobs | undefined {
     const { name: queue, concurrency, policy } = this.settings;
     if (!this.#isDue) return undefined;
-    const count = concurrency - this.runs.size;
+    const count = Math.max(0, concurrency - this.runs.size);
     const ids = [...this.runs].filter((run) => run.isOverdue).map((run) => run.call.id);
     const overdue = ids.length > 0 ? ids : undefined;
     // A schedule also asks while it is busy, because its dates fire then.
     if (count === 0 && !policy.rule && !overdue) return undefined;
     const isDeclared =
-      this.#declared?.session === session && this.#declared.level === this.#host.level();
+      this.#received === this.settings &&
+      this.#declared?.session === session &&
+      this.#declared.level === this.#host.level();
     return { queue, count, policy: isDeclared ? undefined : policy, plan: this.#plan, overdue };
   }
 
   /** Call it when the request is sent. */
   asked(): void {
     this.#isDue = false;
+    this.#asked = this.settings;
     this.#cancelTimers();
   }
 
@@ -78,6 +90,7 @@ export class WorkedQueue {
     if (error !== undefined) throw new Error(shownRejection(error.message));
     if (this.#declared?.session !== session) void this.#watch(session, revision + 1);
     if (this.#declared !== undefined) this.#declared.level = level;
+    this.#received = this.#asked;
     if (dateRequest !== undefined) {
       const { serial, cron, timeZone, after } = dateRequest;
       // This response stays if the rule has no date here.

@@ -28,6 +28,8 @@ const GIVE_UP_MS = 60_000;
 export class JobWorker {
   /** The node in whose process this worker runs; empty for a client. */
   node = '';
+  /** Whether handlers wait for `resume`. */
+  isPaused = false;
   readonly stopped: Promise<void>;
   #settle!: (stopping: Promise<void>) => void;
   readonly #host: JobsHost;
@@ -76,16 +78,24 @@ export class JobWorker {
     this.#state = nextState(this.#state, event);
   }
 
-  add(settings: WorkSettings): WorkedQueue {
+  resume(): void {
+    this.isPaused = false;
+    if (this.#queues.size > 0) this.#pump();
+  }
+
+  /** @param replaces whether the name may have a handler already, whose runs then finish */
+  add(settings: WorkSettings, replaces: boolean): WorkedQueue {
     const { name } = settings;
     if (this.#isStopping)
       throw new HoldfastError(
         'stopped',
         `${name}: this process has stopped running jobs: register handlers before the stop`,
       );
-    if (this.#queues.has(name))
+    const known = this.#queues.get(name);
+    if (known !== undefined && !replaces)
       throw invalid(`${name} already has a handler in this process: register only one`);
-    const queue = new WorkedQueue(this.#host, settings, this.#pump);
+    known?.redeclare(settings);
+    const queue = known ?? new WorkedQueue(this.#host, settings, this.#pump);
     this.#queues.set(name, queue);
     this.#hasLeft(name);
     this.#pump();
@@ -97,7 +107,7 @@ export class JobWorker {
     const { name } = queue.settings;
     if (this.#queues.get(name) === queue) {
       this.#queues.delete(name);
-      this.#leaving.set(name, []);
+      if (!this.isPaused) this.#leaving.set(name, []);
       queue.close();
     }
     this.abortIn(drainMs, queue.runs);
@@ -157,7 +167,7 @@ export class JobWorker {
   readonly #pump = (): void => {
     this.#cancelPump?.();
     this.#cancelPump = undefined;
-    this.#pumping ??= this.#sendAll();
+    if (!this.isPaused) this.#pumping ??= this.#sendAll();
   };
 
   async #sendAll(): Promise<void> {

@@ -25,6 +25,7 @@ export interface ConnectorOptions {
   readonly followLeader: boolean;
   readonly connectTimeoutMs: number;
   readonly silenceMs: number;
+  readonly redial?: Backoff;
   readonly events: ConnectorEvents;
 }
 export interface ConnectorEvents {
@@ -342,9 +343,9 @@ export class Connector {
     this.#round = undefined;
     this.#sparesMet = 0;
     this.#markClusterLost(true);
-    const { endpoints, environment, events } = this.#options;
+    const { endpoints, environment, events, redial = RETRY_BACKOFF } = this.#options;
     void endpoints.rediscover();
-    const delayMs = jitteredBackoffMs(RETRY_BACKOFF, this.#failedRounds++, environment.random());
+    const delayMs = jitteredBackoffMs(redial, this.#failedRounds++, environment.random());
     this.#cancelBackoff = environment.setTimer(delayMs, () => {
       this.#cancelBackoff = undefined;
       this.#connectNext();

@@ -173,6 +173,12 @@ export interface EndpointEvents extends ChannelEvents {
  */
 export type OpenEndpoint = (address: string, events: EndpointEvents) => Channel;
 
+/** A client's ways to its cluster: the link, and connections to single members. */
+export interface Route {
+  readonly link: Link;
+  readonly open: OpenEndpoint;
+}
+
 /** Returns the request to send for one attempt. */
 export function attemptOf(request: LinkRequest, id: number, timeoutMs: number): Request {
   switch (request.type) {

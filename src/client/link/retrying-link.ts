@@ -50,6 +50,8 @@ export interface RetryingLinkOptions {
   readonly connectTimeoutMs: number;
   /** Idle time for detecting an unresponsive node (see `IdleTimer`); 0 disables the checks. */
   readonly silenceMs: number;
+  /** The pause after all endpoints have failed, if not the one that suits a network. */
+  readonly redial?: Backoff;
 }
 
 const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };

@@ -4,7 +4,8 @@
  */
 import { hostname } from 'node:os';
 import { HoldfastError, type StopPlan } from '../../base/index.ts';
-import { connectWith } from '../../client/connect.ts';
+import { connectWith, routeOf } from '../../client/connect.ts';
+import type { Route } from '../../client/link/link.ts';
 import {
   systemClientEnvironment,
   type BackupOptions,
@@ -21,8 +22,7 @@ import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';
 import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
 import { LocalMachines } from '../local-machines.ts';
-import type { Stoppable } from '../node-stop.ts';
-import { openListeners, type Listeners, type HoldfastNode } from '../registry-node.ts';
+import { openListeners, type Listeners } from '../registry-node.ts';
 import {
   replicaTls,
   resolveDiscovery,
@@ -36,7 +36,7 @@ const LEADER_POLL_MS = 20;
 const MAX_HOST_CHARS = 50;
 const RANDOM_CHARS = 8;
 
-export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode & Stoppable> {
+export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { route: Route }> {
   const { signal } = given;
   const discovery = resolveDiscovery(given);
   const registry = registrySettings(given.registry ?? {});
@@ -149,6 +149,10 @@ class ReplicaNode extends ClientNode {
       'configuration-mismatch',
       `${rule}: give all replicas the same tls.key, tls.cert and tls.ca`,
     );
+  }
+
+  get route(): Route {
+    return routeOf(this.client);
   }
 
   status(): NodeStatus {

@@ -44,7 +44,8 @@ export function resolveShutdown(
   checkKnownOptions('shutdown', options, NAMES);
   if (!isMainThread) {
     throw invalid(
-      "shutdown: only the main thread gets signals, so set it in that thread's Holdfast.start",
+      "shutdown: only the main thread gets signals, so set it in that thread's Holdfast.start. " +
+        'In a framework, use Holdfast.service',
     );
   }
   const { drain, drainTimeout = '10s', signals = STOP_SIGNALS }: ShutdownOptions = options;

@@ -7,7 +7,7 @@ import type { NodeStop, Stoppable } from '../node-stop.ts';
 import { Drains } from './drains.ts';
 import type { ShutdownSettings } from './options.ts';
 
-export type StartedNode = EmbeddedNode & Stoppable;
+export type StartedNode = Pick<EmbeddedNode, 'stop' | 'stopped'> & Stoppable;
 
 export class Participant {
   readonly settings: ShutdownSettings;

@@ -11,7 +11,7 @@ import { Reports } from './reports.ts';
 export const COUNTS_PER_COMMAND = 256;
 
 export interface CountingCluster {
-  readonly status: () => NodeStatus;
+  readonly status: () => NodeStatus | undefined;
   readonly count: (counts: readonly CallCount[]) => Promise<unknown>;
 }
 
@@ -31,13 +31,13 @@ export class CallCounter {
   }
 
   get isSupported(): boolean {
-    const level = (): number => this.#cluster.status().level?.level ?? FIRST_LEVEL;
+    const level = (): number => this.#cluster.status()?.level?.level ?? FIRST_LEVEL;
     return (this.#isSupported ||= supports(level(), 'countedCalls'));
   }
 
   /** Whether all wanted voters are present, or a majority would remain without this leader. */
   get canLoseLeader(): boolean {
-    const { presentVoters = 0, membership, replica } = this.#cluster.status();
+    const { presentVoters = 0, membership, replica } = this.#cluster.status() ?? {};
     const voters = membership?.voters.length ?? 0;
     return (
       presentVoters >= Math.max(voters, replica?.wantedVoters ?? 0) ||

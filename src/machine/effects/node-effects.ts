@@ -3,6 +3,7 @@
  * alongside it.
  */
 import { HoldfastError } from '../../base/index.ts';
+import type { Finish } from '../../embed/index.ts';
 import type { ListedEffect } from './effect.ts';
 import { handleEffects, type HandlingParts } from './handling.ts';
 import type { EffectHandler, EffectOptions } from './options.ts';
@@ -45,4 +46,21 @@ export async function handleOnce<E>(machine: object, parts: HandlingParts<E>): P
   } finally {
     handled.delete(machine);
   }
+}
+
+/** How long the running effects of a replaced handler may take. */
+const REPLACE_MS = 15_000;
+/** For each state machine instance, a function that ends its newest handler. */
+const enders = new WeakMap<object, () => Promise<void>>();
+
+/** Runs `handleEffects`, after the running effects of the instance's earlier handler have ended. */
+export async function handleInPlace<E>(machine: object, parts: HandlingParts<E>): Promise<void> {
+  const earlier = enders.get(machine)?.();
+  let finish: Finish | undefined;
+  enders.set(machine, async () => {
+    await earlier;
+    await finish?.(REPLACE_MS);
+  });
+  await earlier;
+  await handleEffects({ ...parts, beforeStop: (own) => parts.beforeStop!((finish = own)) });
 }

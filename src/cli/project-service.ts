@@ -1,0 +1,40 @@
+/** Finds the node of a `Holdfast.service` whose processes share a store in this project. */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { HoldfastError } from '../base/index.ts';
+import { holderFolder, projectData, readHolder } from '../embed/service/holder-file.ts';
+import { usageError } from './exit.ts';
+import { pathInVariable } from './paths.ts';
+
+/**
+ * Returns a function that lists the node's address, which changes with the process that runs it.
+ * @param isRequired whether to fail without a running service, instead of returning undefined
+ */
+export function projectService(isRequired: boolean): (() => string[]) | undefined {
+  const given = pathInVariable('HOLDFAST_DATA');
+  const root = given || projectData();
+  const inProject = given || !existsSync(join(root, '.gitignore')) ? [] : readdirSync(root);
+  const all = [root, ...inProject.map((name) => join(root, name))].filter((data) =>
+    existsSync(holderFolder(data)),
+  );
+  const running = all.filter((data) => addressesIn(data).length > 0);
+  if (running.length === 1) return () => addressesIn(running[0]!);
+  if (running.length > 1) {
+    throw usageError(`several services run here: set HOLDFAST_DATA to ${running.join(' or ')}`);
+  }
+  const text = `no service runs on the data in ${all.join(' or ') || root}: start your program`;
+  if (isRequired) throw new HoldfastError('connection-lost', text);
+  if (all.length > 0) process.stderr.write(`holdfast: ${text}. Trying the default --endpoints\n`);
+  return undefined;
+}
+
+function addressesIn(data: string): string[] {
+  const holder = readHolder(data);
+  if (holder === undefined) return [];
+  try {
+    process.kill(holder.pid, 0);
+  } catch (error) {
+    if (Object(error).code === 'ESRCH') return [];
+  }
+  return [holder.address];
+}

@@ -1,0 +1,89 @@
+/** The public types of `Holdfast.service`. */
+import type { HoldfastError } from '../../base/index.ts';
+import type { Discover, Jobs, LoginOptions, Registry } from '../../client/index.ts';
+import type { Metric } from '../../metrics/index.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { CertificateTexts } from '../../transport/index.ts';
+import type { LeadershipOptions, NodeLeadership } from '../leaderships.ts';
+import type { LocalDefinition } from '../local-machines.ts';
+import type { StopOptions } from '../registry-node.ts';
+import type { ReplicaSetup } from '../replica/options.ts';
+import type { Drain } from '../shutdown/drains.ts';
+import type { ShutdownOptions } from '../shutdown/options.ts';
+
+/**
+ * The options of `Holdfast.service`: these, those of a replica, and the login of a client. Most
+ * services need none. An option overrides the environment variable of the same name.
+ */
+export interface ServiceOptions
+  extends
+    Partial<Omit<ReplicaSetup, 'discover' | 'clusterName' | 'signal' | 'routes' | 'environment'>>,
+    LoginOptions {
+  /**
+   * Makes the process a replica, which finds the others there. With `'local'`, the default in
+   * development, the processes of this machine share one store.
+   */
+  readonly discover?: Discover | undefined;
+  /** Makes the process a client of the cluster at these addresses, each as `host:port`. */
+  readonly endpoints?: readonly string[] | undefined;
+  /**
+   * The data directory. By default the processes of one machine use `.holdfast/NAME` in the
+   * project, and replicas keep the data in memory.
+   */
+  readonly data?: string | undefined;
+  /** As in `Holdfast.start`, but on by default. The signals are taken from the start on. */
+  readonly shutdown?: boolean | ShutdownOptions;
+}
+
+/** What `HoldfastService.status` returns. */
+export interface ServiceStatus {
+  /** A start that has failed leaves the service `idle`. */
+  readonly phase: 'idle' | 'starting' | 'running' | 'stopping' | 'stopped';
+  /** What the environment has made of this process; undefined until it starts. */
+  readonly mode: 'local' | 'replica' | 'client' | undefined;
+  /** The status of the node in this process; undefined while only other processes run one. */
+  readonly node: NodeStatus | undefined;
+}
+
+/** The part that this process has in a service. All members can be used before `start`. */
+export interface HoldfastService extends AsyncDisposable {
+  readonly name: string;
+  /** Keys and locks. The first call starts the service. */
+  readonly registry: Registry;
+  /**
+   * Queues and schedules. Handlers run from the start on. One that is declared again replaces the
+   * earlier one, whose running jobs finish.
+   */
+  readonly jobs: Jobs;
+  /** Resolves when the service has ended: to undefined after `stop`, or to what stopped it. */
+  readonly stopped: Promise<HoldfastError | undefined>;
+  /** Returns the calls of one of the state machines in the option `machines`. */
+  machine<Calls>(definition: LocalDefinition<Calls>): Calls;
+  /**
+   * Reads the environment variables, and resolves when the process may take traffic. Call it any
+   * number of times. The process then runs until `stop` or a signal. In a build of Next.js or
+   * SvelteKit it does nothing.
+   *
+   * @throws HoldfastError `invalid-argument` in production if no variable says where the data live,
+   * or if a port would be open to the network; `stopped` after `stop`; and the errors of
+   * `Holdfast.start` and `connect`.
+   */
+  start(): Promise<void>;
+  /**
+   * Lets running jobs finish, releases the locks, and hands the data over. Afterwards
+   * `Holdfast.service` returns a new service for this name.
+   */
+  stop(options?: StopOptions): Promise<void>;
+  /**
+   * Adds a function that finishes your work when a signal ends the process: see
+   * `EmbeddedNode.onShutdown`.
+   */
+  onShutdown(drain: Drain): void;
+  status(): ServiceStatus;
+  /** Returns the metrics of the node in this process; none while only others run one. */
+  metrics(): readonly Metric[];
+  /** See `EmbeddedNode.leaderships`. A client never leads. */
+  leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership>;
+  /** Replaces the certificate of a running replica that has the option `tls`. */
+  renewCertificates(tls: CertificateTexts): void;
+}

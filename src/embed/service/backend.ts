@@ -1,0 +1,46 @@
+/** What a service needs from the place where its data live. */
+import type { HoldfastError, StopPlan, StopSettings } from '../../base/index.ts';
+import type { Route } from '../../client/link/link.ts';
+import type { StartedRegistry } from '../registry-node.ts';
+import type { ServiceStatus } from './api.ts';
+
+/** A node that runs in the service's process. */
+export type HostedNode = Pick<
+  StartedRegistry,
+  | 'address'
+  | 'status'
+  | 'metrics'
+  | 'renewCertificates'
+  | 'stop'
+  | 'stopped'
+  | 'leading'
+  | 'localMachines'
+>;
+
+export interface BackendEvents {
+  /** Aborts a start that still waits. */
+  readonly signal: AbortSignal;
+  /** This process runs that node from now on, or none. */
+  readonly hosts: (node: HostedNode | undefined) => void;
+}
+
+export interface OpenBackend extends Route {
+  /** Resolves if the backend ends for good without `leave`. Its link is closed by then. */
+  readonly failed?: Promise<HoldfastError | undefined>;
+  /** Names this process in the list of workers, in place of its program and pid. */
+  readonly nodeId?: string;
+  readonly announceLeaving?: (handOverMs: number) => void;
+  /** Hands the data over, and closes everything. */
+  readonly leave: (plan: StopPlan) => Promise<void>;
+}
+
+export interface Backend {
+  readonly mode: NonNullable<ServiceStatus['mode']>;
+  /** For the log: what the process is, and where the data are. */
+  readonly description: string;
+  /** Whether the data are gone once all processes have ended. */
+  readonly isEphemeral: boolean;
+  readonly stop: StopSettings;
+  /** Resolves when calls can be served. Leaves nothing open if it rejects. */
+  readonly open: (events: BackendEvents) => Promise<OpenBackend>;
+}

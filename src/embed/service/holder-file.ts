@@ -1,0 +1,56 @@
+/**
+ * Where the processes of one machine keep a service's data, and the file in which the one that
+ * holds the store publishes its address. The command line reads it too, so this loads little.
+ */
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { renameSync } from '../../system/rename.ts';
+
+export interface Holder {
+  readonly name: string;
+  readonly clusterId: string;
+  readonly address: string;
+  readonly pid: number;
+  readonly host: string;
+}
+
+/** Returns `.holdfast` beside the nearest package.json, or else in the working directory. */
+export function projectData(): string {
+  // The standalone server of Next.js works in a folder that each build deletes.
+  const start = process.cwd().replace(/([\\/])\.next[\\/]standalone\b.*/, '$1');
+  let root = start;
+  while (!existsSync(join(root, 'package.json'))) {
+    if (root === dirname(root)) return join(start, '.holdfast');
+    root = dirname(root);
+  }
+  return join(root, '.holdfast');
+}
+
+/** Returns the folder that the holder of a data directory locks. */
+export function holderFolder(data: string): string {
+  return join(data, 'holdfast-holder');
+}
+
+const fileOf = (data: string): string => join(holderFolder(data), 'address');
+const inodeOf = (data: string): string => String(statSync(data, { bigint: true }).ino);
+
+/** Returns the last holder, which may have been killed since. */
+export function readHolder(data: string): Holder | undefined {
+  try {
+    const found = JSON.parse(readFileSync(fileOf(data), 'utf8')) as Holder & { inode: string };
+    // The file in a copy of the project names the node of the original.
+    return found.inode === inodeOf(data) ? found : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Publishes this process as the holder, or nobody. The caller has the lock. */
+export function writeHolder(data: string, holder: Omit<Holder, 'pid' | 'host'> | undefined): void {
+  const file = fileOf(data);
+  if (holder === undefined) return rmSync(file, { force: true });
+  const own = { pid: process.pid, host: hostname(), inode: inodeOf(data) };
+  writeFileSync(`${file}.new`, JSON.stringify({ ...holder, ...own }));
+  renameSync(`${file}.new`, file);
+}

@@ -1,0 +1,118 @@
+/** The services of this process: one for each name, in all copies of the package. */
+import { isMainThread } from 'node:worker_threads';
+import { HoldfastError } from '../../base/index.ts';
+import { systemClientEnvironment } from '../../client/index.ts';
+import { NodeLogger } from '../../node/index.ts';
+import { printToStderr, systemTimers } from '../../system/index.ts';
+import { addDrain, type Drain } from '../shutdown/drains.ts';
+import { resolveShutdown } from '../shutdown/options.ts';
+import { Participant, type StartedNode } from '../shutdown/participant.ts';
+import { startWithShutdown } from '../shutdown/process-shutdown.ts';
+import type { HoldfastService, ServiceOptions } from './api.ts';
+import { backendOf } from './backends.ts';
+import { Service, type ServiceHost } from './service.ts';
+import { isBuild, withVariables } from './variables.ts';
+
+/** Other copies of the package read this, so a later release may only add members. */
+interface Entry {
+  readonly service: HoldfastService;
+  readonly options: ServiceOptions;
+  readonly log: Pick<NodeLogger, 'write'>;
+}
+
+const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
+const NOT_STARTED_MS = 15_000;
+
+/** The code of the machines as this copy saw it last. Another bundle has the same in other text. */
+const machineCode = new WeakMap<Entry, string>();
+
+function entries(): Map<string, Entry> {
+  const shared = globalThis as Record<symbol, { services?: Map<string, Entry> } | undefined>;
+  return ((shared[Symbol.for('holdfast')] ??= {}).services ??= new Map());
+}
+
+/** Implements `Holdfast.service`. Without options, it takes those of the first call. */
+export function serviceNamed(name: string, options: ServiceOptions | undefined): HoldfastService {
+  if (typeof name !== 'string' || !NAME.test(name)) {
+    const rule = `a name like 'shop': 1 to 64 letters or digits, with "-", "_" or "." between`;
+    throw new HoldfastError('invalid-argument', `Holdfast.service takes ${rule}`);
+  }
+  const known = entries().get(name);
+  const isCurrent = known !== undefined && known.service.status().phase !== 'stopped';
+  const entry = isCurrent ? known : newEntry(name, options ?? known?.options ?? {});
+  entries().set(name, entry);
+  if (options !== undefined) warnOfChanges(entry, options);
+  return entry.service;
+}
+
+function newEntry(name: string, options: ServiceOptions): Entry {
+  const log = new NodeLogger(options);
+  const service = new Service(name, options, processHost(name, options, log));
+  if (process.env['NODE_ENV'] !== 'test' && !isBuild(process.env)) warnIfNotStarted(service, log);
+  return { service, options, log };
+}
+
+function processHost(name: string, options: ServiceOptions, log: NodeLogger): ServiceHost {
+  // Only the main thread gets signals, and builds and test runners import modules in Workers.
+  const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
+  const drains: Drain[] = [];
+  let started: StartedNode | undefined;
+  return {
+    environment: systemClientEnvironment,
+    timers: systemTimers,
+    log,
+    backend() {
+      if (isBuild(process.env)) return undefined;
+      const chosen = withVariables(options, process.env);
+      log.level = chosen.logLevel ?? 'info';
+      const backend = backendOf(name, chosen, log);
+      const line = `${name} ${backend.description}`;
+      log.write('info', line);
+      // The default log leaves `info` out.
+      if (!options.log && log.newest('info') !== undefined) printToStderr(`holdfast: ${line}`);
+      return backend;
+    },
+    async supervise({ stop }, start) {
+      if (shutdown === undefined) return void (await start());
+      started = await startWithShutdown(new Participant(shutdown, stop, log), start);
+      for (const drain of drains.splice(0)) addDrain(started, drain);
+    },
+    addDrain(drain) {
+      if (started === undefined) drains.push(drain);
+      else addDrain(started, drain);
+    },
+  };
+}
+
+/** Checks after a while, or when a process without other work is about to end. */
+function warnIfNotStarted(service: Service, log: NodeLogger): void {
+  const check = (): void => {
+    cancel();
+    process.off('beforeExit', check);
+    const { worker } = service.jobs;
+    const isOwed = ['idle', 'running'].includes(service.status().phase);
+    if (!isOwed || !worker.isPaused || worker.drainMs === undefined) return;
+    const remedy = 'call `await node.start()` where the server starts';
+    log.write('warn', `the jobs of ${service.name} do not run in this process: ${remedy}`);
+  };
+  const cancel = systemTimers.setDeadline(NOT_STARTED_MS, check);
+  process.on('beforeExit', check);
+  void service.stopped.then(check);
+}
+
+function warnOfChanges(entry: Entry, options: ServiceOptions): void {
+  const names = Object.keys({ ...entry.options, ...options }) as (keyof ServiceOptions)[];
+  // JSON leaves out functions, which are new at each evaluation of a module.
+  const changed: string[] = names.filter(
+    (name) =>
+      name !== 'store' && JSON.stringify(entry.options[name]) !== JSON.stringify(options[name]),
+  );
+  const code = Object.values(options.machines ?? {})
+    .map((definition) => String(Object(definition?.guest?.()).options?.apply))
+    .join();
+  if (code !== (machineCode.get(entry) ?? code)) changed.push('the code of a state machine');
+  machineCode.set(entry, code);
+  if (changed.length === 0) return;
+  const fact = `the service ${entry.service.name} keeps the options of its first call`;
+  entry.log.write('warn', `${fact}: restart the process to change ${changed.join(' and ')}`);
+}

@@ -1,0 +1,215 @@
+/**
+ * One store for the processes of one machine. Whichever has its lock runs the node, and all are
+ * clients of that node. Nothing polls: a process tries the lock whenever its link needs a
+ * connection, and the end of the holder closes all connections.
+ */
+import { backoffMs, HoldfastError, messageOf, type LogLevel } from '../../base/index.ts';
+import { SILENCE_MS } from '../../client/link/connection.ts';
+import { rejectionCode, type EndpointEvents } from '../../client/link/link.ts';
+import { RetryingLink } from '../../client/link/retrying-link.ts';
+import type { ClientEnvironment } from '../../client/time/environment.ts';
+import type { Channel } from '../../protocol/index.ts';
+import { onAbort } from '../../system/index.ts';
+import type { BackendEvents, HostedNode, OpenBackend } from './backend.ts';
+import type { Holder } from './holder-file.ts';
+
+export interface StoreLock {
+  /** Tells the other processes where the node listens. */
+  publish(node: HostedNode): void;
+  release(): Promise<void>;
+}
+
+/** The machine around a shared store. A simulation replaces it. */
+export interface SharedStoreHost {
+  /** The name of the service. */
+  readonly name: string;
+  /** The data directory, for messages. */
+  readonly path: string;
+  readonly environment: ClientEnvironment;
+  readonly maxInFlight: number;
+  readonly log: (level: LogLevel, line: string) => void;
+  /** Resolves to undefined if another process has the lock. */
+  readonly lock: () => Promise<StoreLock | undefined>;
+  /** Resolves when the node takes calls. */
+  readonly startNode: (signal: AbortSignal) => Promise<HostedNode>;
+  readonly holder: () => Holder | undefined;
+  /** Connects to the holder, if the node at its address belongs to its cluster. */
+  readonly dial: (holder: Holder, events: EndpointEvents) => Channel;
+}
+
+type Role =
+  /** After a failure of its own node, a process leaves the lock to others until `notBeforeMs`. */
+  | { readonly type: 'client'; readonly notBeforeMs: number; readonly why?: string }
+  /** It tries the lock, and with it runs the node. `tried` resolves once there is one to dial. */
+  | { readonly type: 'holder'; readonly tried: Promise<void>; readonly over: Promise<void> };
+
+const CLIENT: Role = { type: 'client', notBeforeMs: -Infinity };
+const CONNECT_TIMEOUT_MS = 1_000;
+/** Bounds the time from a new holder's start to the others' next call. */
+const REDIAL = { firstMs: 10, maxMs: 50 };
+const RESTART = { firstMs: 250, maxMs: 10_000 };
+/** A holder that cannot be reached for this long is named in the log. */
+const STALLED_MS = 2_000;
+
+/** Resolves when this process has reached the store's node, which may be its own. */
+export async function openSharedStore(
+  host: SharedStoreHost,
+  events: BackendEvents,
+): Promise<OpenBackend> {
+  const store = new SharedStore(host, events);
+  const status = { request: { type: 'status' }, repeatable: true, timeoutMs: 60_000 } as const;
+  for (;;) {
+    try {
+      await store.link.call({ ...status, signal: events.signal });
+      return store;
+    } catch (error) {
+      const { code } = error as HoldfastError;
+      if (code !== 'closed' && code !== 'aborted' && rejectionCode(code) === undefined) continue;
+      await store.leave();
+      throw code === 'closed' ? await store.failed : error;
+    }
+  }
+}
+
+class SharedStore implements OpenBackend {
+  readonly link: RetryingLink;
+  readonly failed: Promise<HoldfastError>;
+  #onFailed!: (why: HoldfastError) => void;
+  readonly #host: SharedStoreHost;
+  readonly #events: BackendEvents;
+  readonly #leaving = new AbortController();
+  #role: Role = CLIENT;
+  #failures = 0;
+  /** Undefined until the first connection. */
+  #clusterId: string | undefined;
+  #cancelWarning: (() => void) | undefined;
+
+  constructor(host: SharedStoreHost, events: BackendEvents) {
+    this.#host = host;
+    this.#events = events;
+    this.failed = new Promise((resolve) => (this.#onFailed = resolve));
+    this.link = new RetryingLink({
+      endpoints: [host.path],
+      open: this.open,
+      environment: host.environment,
+      followLeader: false,
+      maxInFlight: host.maxInFlight,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      silenceMs: SILENCE_MS,
+      redial: REDIAL,
+    });
+  }
+
+  readonly open = (_address: string, events: EndpointEvents): Channel => {
+    let channel: Channel | undefined;
+    let isClosed = false;
+    void this.#tryToHold().then(() => isClosed || (channel = this.#dial(events)));
+    return {
+      send: (request) => channel?.send(request),
+      close: () => {
+        isClosed = true;
+        channel?.close();
+      },
+    };
+  };
+
+  readonly leave = async (): Promise<void> => {
+    this.link.close();
+    this.#leaving.abort();
+    this.#cancelWarning?.();
+    if (this.#role.type === 'holder') await this.#role.over;
+  };
+
+  #tryToHold(): Promise<void> {
+    if (this.#role.type === 'holder') return this.#role.tried;
+    const mayTry = this.#host.environment.now() >= this.#role.notBeforeMs;
+    if (!mayTry || this.#leaving.signal.aborted) return Promise.resolve();
+    let onTried!: () => void;
+    const tried = new Promise<void>((resolve) => (onTried = resolve));
+    const over = this.#hold(onTried)
+      .then(
+        () => (this.#role = CLIENT),
+        (error: HoldfastError) => (this.#role = this.#afterFailure(error)),
+      )
+      .then(onTried);
+    this.#role = { type: 'holder', tried, over };
+    return tried;
+  }
+
+  /** Runs the node until this process leaves, if the lock is free. Rejects if the node fails. */
+  async #hold(onServing: () => void): Promise<void> {
+    const { signal } = this.#leaving;
+    const lock = await this.#host.lock();
+    if (lock === undefined) return;
+    let node: HostedNode | undefined;
+    const ignoreAbort = onAbort(signal, () => void node?.stop());
+    try {
+      node = await this.#host.startNode(signal);
+      if (signal.aborted) return;
+      lock.publish(node);
+      this.#events.hosts(node);
+      onServing();
+      const why = await node.stopped;
+      if (why !== undefined) throw why;
+    } finally {
+      ignoreAbort();
+      await node?.stop();
+      this.#events.hosts(undefined);
+      await lock.release();
+    }
+  }
+
+  #afterFailure(error: HoldfastError): Role {
+    const { environment, log } = this.#host;
+    const why = `its node has failed: ${messageOf(error)}`;
+    if (this.#clusterId === undefined) this.#fail(error);
+    else if (!this.#leaving.signal.aborted) log('error', `${why}. This process tries again`);
+    const notBeforeMs = environment.now() + backoffMs(RESTART, this.#failures++);
+    return { type: 'client', notBeforeMs, why };
+  }
+
+  #dial(events: EndpointEvents): Channel | undefined {
+    const { environment, name, path } = this.#host;
+    const holder = this.#host.holder();
+    if (holder === undefined) {
+      const why = this.#role.type === 'client' ? this.#role.why : undefined;
+      events.closed(why ?? 'another process is opening this store');
+    } else if (holder.name !== name) {
+      const text = `${path} has the data of the service ${holder.name}: give each its own \`data\``;
+      this.#fail(new HoldfastError('configuration-mismatch', text));
+    } else if (holder.clusterId !== (this.#clusterId ?? holder.clusterId)) {
+      const text = `${path} was deleted or replaced while this process used it: restart the process`;
+      this.#fail(new HoldfastError('data-directory', text));
+    } else {
+      this.#cancelWarning ??= environment.setTimer(STALLED_MS, () => this.#warnOf(holder));
+      return this.#host.dial(holder, {
+        ...events,
+        opened: (...node) => {
+          this.#clusterId = holder.clusterId;
+          this.#cancelWarning?.();
+          this.#cancelWarning = undefined;
+          events.opened(...node);
+        },
+        // Any node may have taken the port of a holder that was killed.
+        closed: (reason, code) =>
+          events.closed(
+            `process ${holder.pid} holds it: ${reason}`,
+            code === 'wrong-cluster' ? undefined : code,
+          ),
+      });
+    }
+    return undefined;
+  }
+
+  #warnOf({ pid, host, address }: Holder): void {
+    if (this.#host.holder()?.address !== address) return;
+    const fact = `process ${pid} on ${host} holds ${this.#host.path}, and does not respond`;
+    const causes = 'Is it blocked, or paused at a breakpoint? Containers cannot share a store';
+    this.#host.log('warn', `${fact}, so locks and jobs wait. ${causes}: run them as replicas`);
+  }
+
+  #fail(why: HoldfastError): void {
+    this.link.giveUp(why.message);
+    this.#onFailed(why);
+  }
+}

@@ -1,0 +1,102 @@
+/** Reads from the environment variables what a service's options leave open. */
+import { HoldfastError, LOG_LEVELS, oneLine } from '../../base/index.ts';
+import { parseAddresses, parseDiscover } from '../../base/index.ts';
+import { parseSwitch } from '../../protocol/index.ts';
+import { secretFromVariables } from '../../wire/index.ts';
+import type { ServiceOptions } from './api.ts';
+
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+const asText = (text: string): string => text;
+/** Each option that has a variable: how to read it, and for a result of undefined, the rule. */
+const READERS = {
+  discover: [(text) => (text === 'local' ? text : parseDiscover(text))],
+  endpoints: [parseAddresses],
+  data: [asText],
+  listen: [asText],
+  advertise: [asText],
+  zone: [asText],
+  create: [asText],
+  restore: [asText],
+  handOver: [(text) => (text === '0' ? 0 : text)],
+  voters: [Number],
+  insecure: [parseSwitch, 'true or false'],
+  ephemeral: [parseSwitch, 'true or false'],
+  manualRecovery: [parseSwitch, 'true or false'],
+  holdLevel: [parseSwitch, 'true or false'],
+  logLevel: [(text) => LOG_LEVELS.find((level) => level === text), 'debug, info, warn or error'],
+  http: [(text) => parseSwitch(text) ?? httpAt(text)],
+} satisfies {
+  [Name in keyof ServiceOptions]: [(text: string) => ServiceOptions[Name], string?];
+};
+
+/** A variable that each platform sets in the processes that it runs. */
+const PLATFORMS = {
+  KUBERNETES_SERVICE_HOST: 'Kubernetes',
+  ECS_CONTAINER_METADATA_URI_V4: 'Amazon ECS',
+  ECS_CONTAINER_METADATA_URI: 'Amazon ECS',
+  AWS_LAMBDA_FUNCTION_NAME: 'AWS Lambda',
+  K_SERVICE: 'Cloud Run',
+  CLOUD_RUN_JOB: 'Cloud Run',
+  FLY_MACHINE_ID: 'Fly.io',
+  RENDER_SERVICE_ID: 'Render',
+  RAILWAY_REPLICA_ID: 'Railway',
+  DYNO: 'Heroku',
+  VERCEL_REGION: 'Vercel',
+};
+
+function httpAt(text: string): ServiceOptions['http'] {
+  const plain = /^http:\/\/(.*)/.exec(text)?.[1];
+  return plain === undefined ? { listen: text } : { listen: plain, tls: false };
+}
+
+/**
+ * Returns the options with the values of the variables. The result has `endpoints` or `discover`.
+ *
+ * @throws HoldfastError `invalid-argument`
+ */
+export function withVariables(given: ServiceOptions, variables: Variables): ServiceOptions {
+  const options = Object.fromEntries(Object.entries(given).filter(([, one]) => one !== undefined));
+  if (given.discover !== undefined && given.endpoints !== undefined) {
+    throw invalid('endpoints makes a client, and discover a process with data: give one of them');
+  }
+  for (const [name, [read, rule]] of Object.entries(READERS)) {
+    const variable = `HOLDFAST_${name.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`;
+    const text = variables[variable]?.trim();
+    if (!text || name in options || (name === 'endpoints' && given.discover)) continue;
+    options[name] = read(text);
+    if (options[name] !== undefined) continue;
+    throw invalid(`${variable} must be ${rule}, not '${oneLine(text, 40)}'`);
+  }
+  if (given.tls === undefined) options['secret'] ??= secretFromVariables(variables);
+  if (!('endpoints' in options || 'discover' in options)) checkDevelopment(variables);
+  return { discover: 'local', insecure: false, ...options };
+}
+
+/** Returns what shows that this process runs in production, if anything does. */
+export function signOfProduction(variables: Variables): string | undefined {
+  const [variable, platform] = Object.entries(PLATFORMS).find(([one]) => variables[one]) ?? [];
+  if (variable !== undefined) return `on ${platform} (${variable} is set)`;
+  return variables['NODE_ENV']?.trim() === 'production' ? 'with NODE_ENV=production' : undefined;
+}
+
+/** Whether a framework runs the program's modules only to build them. */
+export function isBuild(variables: Variables): boolean {
+  return variables['NEXT_PHASE'] === 'phase-production-build' || !!variables['SVELTEKIT_FORK'];
+}
+
+function checkDevelopment(variables: Variables): void {
+  const sign = signOfProduction(variables);
+  if (sign === undefined) return;
+  throw invalid(
+    `this process runs ${sign}, so set HOLDFAST_DISCOVER. Otherwise each machine or container ` +
+      'would have its own locks, and run every job. For several of them, set ' +
+      'HOLDFAST_DISCOVER=dns:NAME:7400 and HOLDFAST_SECRET. For a single machine, set ' +
+      'HOLDFAST_DISCOVER=local. For a cluster elsewhere, set HOLDFAST_ENDPOINTS. See ' +
+      'docs/developers/how-to/production.md',
+  );
+}
+
+function invalid(message: string): HoldfastError {
+  return new HoldfastError('invalid-argument', message);
+}
