@@ -12,6 +12,7 @@ const AREAS = [
   'NET',
   'DIAL',
   'NODE',
+  'SERVICE',
   'OWN',
   'SM',
   'REG',

@@ -30,4 +30,6 @@ export type { Drain } from './shutdown/drains.ts';
 export type { ShutdownOptions } from './shutdown/options.ts';
 export type { ThreadOptions } from './thread/start-thread.ts';
 export type { QueryOptions, StateMachineNode, StateVerifyOptions } from './state-machine-node.ts';
-export { testJobs, type TestJobs, type TestJobsOptions } from './test-jobs.ts';
+export type { TestJobsOptions } from './testing/test-clock.ts';
+export { testJobs, type TestJobs } from './testing/test-jobs.ts';
+export { testService, type TestService, type TestServiceOptions } from './testing/test-service.ts';

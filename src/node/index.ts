@@ -9,7 +9,7 @@ export { isToBeEmptied } from './members/member-updater.ts';
 export { checkNotOutdated, markOutdated, type OutdatedBy } from './members/outdated-store.ts';
 export { beginSuccessor, becomeSoleVoter, type Survivor } from './bootstrap/take-over.ts';
 export { NodeLogger } from './runtime/node-logger.ts';
-export { createNode } from './node.ts';
+export { bootstrapStatus, createNode } from './node.ts';
 export {
   EMPTY_SEED_INDEX,
   isSeed,

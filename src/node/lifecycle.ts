@@ -53,7 +53,10 @@ export class Lifecycle {
     this.#options = options;
     const { id, environment, settings, stateMachine } = options;
     const instruments = new Instruments();
-    const stalls = new LoopStalls(environment);
+    const stalls = new LoopStalls(
+      environment,
+      () => Object.keys(this.#progress.engine?.raft.membership.members ?? {}).length === 1,
+    );
     this.#scheduler = new LoopScheduler(environment, instruments.delays, {
       late: (lateMs) => stalls.late(lateMs),
       iterate: () => this.#progress.mainLoop?.run(),

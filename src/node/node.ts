@@ -333,7 +333,7 @@ class HoldfastNode implements RaftNode {
 }
 
 /** The status of a node that has not bootstrapped or joined a cluster yet. */
-function bootstrapStatus({
+export function bootstrapStatus({
   phase,
   bootstrap,
   opening,

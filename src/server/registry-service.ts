@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { supports, type HoldfastError, type ReplicaStatus, STOP_STEP_MS } from '../base/index.ts';
 import { connectionOf, type ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
-import { defaultSettings, type Environment, type RaftNode } from '../node/index.ts';
+import { defaultSettings, type Environment } from '../node/index.ts';
 import { FIRST_MAX_FRAME_BYTES } from '../protocol/index.ts';
 import type {
   BackupOrigin,
@@ -18,7 +18,7 @@ import { Backups } from './requests/backups.ts';
 import { ClientUsers } from './requests/client-users.ts';
 import { describeClient, type ConnectedClient } from './requests/connected-client.ts';
 import type { ClientEnd } from './requests/request-handler.ts';
-import type { HandlerContext, Diagnose, Maintain } from './requests/handler-context.ts';
+import type { HandlerContext, Diagnose, Maintain, ServedNode } from './requests/handler-context.ts';
 import { LongQueries } from './requests/long-queries.ts';
 import { Grants } from './requests/lock-grants.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
@@ -46,7 +46,7 @@ import { WatchHub } from './watches/watch-hub.ts';
 import { rejectHello, isOfSecret, showsSameNames, type LoginKeys } from '../wire/index.ts';
 
 export interface RegistryServiceOptions {
-  readonly node: RaftNode;
+  readonly node: ServedNode;
   readonly registry: RegistryStateMachine;
   readonly clusterName: string;
   readonly environment: Pick<
@@ -105,7 +105,7 @@ export class RegistryService {
   readonly #expiry: LoginExpiry;
   #leaderAddress: string;
   /** The members when clients were last updated. `#voters` holds the addresses of the voters. */
-  #members: RaftNode['members'];
+  #members: ServedNode['members'];
   #voters: readonly string[] = [];
   #quarantined: string | undefined = undefined;
   /** The cluster level as of the last applied batch, kept to detect a change. */

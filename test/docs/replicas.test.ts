@@ -1,6 +1,7 @@
 /** The first program of the page "Replicas" runs its job once, also after a replica has stopped. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,28 +11,39 @@ import { freeRange } from '../support/ports.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 
-const APP = 'const app = { close: async () => {} };\n';
+const APP = 'const app = { close: async () => {}, listen: () => app };\n';
 
-const PAGE = 'docs/developers/tutorials/replicas.md';
-const [present = '', server = ''] = blocksOf(PAGE).map(({ text }) => text);
-const earlier = blocksOf('test/docs/earlier/listings.md')[1]!.text;
+const listings = (page: string) => blocksOf(page).map(({ text }) => text);
+const present = listings('docs/developers/tutorials/replicas.md');
+const of5 = listings('test/docs/earlier/replicas.md');
+const of4 = [listings('test/docs/earlier/listings.md')[1]!, of5[1]!];
 
-for (const [whose, jobs] of [
-  ['the page', present],
-  ['release 0.4.0', earlier],
+for (const [whose, program, hasVariables] of [
+  ['the page on one machine', present, false],
+  ['the page in replicas', present, true],
+  ['release 0.5.0', of5, false],
+  ['release 0.4.0', of4, false],
 ] as const) {
-  test(`the job of ${whose} runs once`, { timeout: 60_000 }, (context) => runsOnce(context, jobs));
+  test(`the job of ${whose} runs once`, { timeout: 60_000 }, (context) =>
+    runsOnce(context, program, hasVariables),
+  );
 }
 
-async function runsOnce(context: TestContext, jobs: string): Promise<void> {
-  const quick = jobs
-    .replace('local:7521-7529', await freeRange())
+async function runsOnce(context: TestContext, [jobs, server]: string[], hasVariables: boolean) {
+  const range = await freeRange();
+  const quick = jobs!
+    .replace('local:7521-7529', range)
     .replace("'*/10 * * * * *'", "'* * * * * *'");
+  const variables = { HOLDFAST_DISCOVER: range, HOLDFAST_SECRET: randomBytes(32).toString('hex') };
   await inPackage(async (directory) => {
-    writeFileSync(join(directory, 'jobs.mjs'), quick);
+    for (const name of ['jobs.mjs', 'holdfast.mjs']) writeFileSync(join(directory, name), quick);
     writeFileSync(join(directory, 'server.mjs'), APP + server);
+    const env = {
+      PATH: process.env['PATH'],
+      ...(hasVariables ? variables : { HOLDFAST_DATA: 'data' }),
+    };
     const children = [1, 2, 3].map(() =>
-      spawn(process.execPath, ['server.mjs'], { cwd: directory }),
+      spawn(process.execPath, ['server.mjs'], { cwd: directory, env }),
     );
     context.after(() => children.forEach((child) => child.kill('SIGKILL')));
     const runs: string[] = [];
@@ -46,5 +58,6 @@ async function runsOnce(context: TestContext, jobs: string): Promise<void> {
     assert.notEqual(await nextRunner(), first);
     assert.match(runs[0]!, /^runs report[ :]\S+$/);
     assert.deepEqual(runs, [...new Set(runs)]);
+    await Promise.all(children.map(async (child) => child.kill('SIGKILL') && once(child, 'close')));
   });
 }

@@ -14,7 +14,7 @@ import { untilWith } from '../../dist/test/support/until.js';
 /** The limit only ends a run that hangs. */
 export const until = untilWith({ withinMs: 120_000, everyMs: 50 });
 
-const TUTORIAL = 'docs/developers/tutorials/replicas.md';
+const TUTORIAL = 'test/docs/earlier/replicas.md';
 const WRITE_EVERY_MS = 100;
 
 /** The service that the manual leaves to its reader. As in Fastify, `close` waits for streams. */

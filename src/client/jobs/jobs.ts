@@ -132,8 +132,8 @@ export class ClientJobs implements Jobs {
     return { stop, [Symbol.asyncDispose]: () => stop() };
   }
 
-  /** `testJobs` moves its clock meanwhile. */
-  protected awaitStop(stopping: Promise<void>): Promise<void> {
+  /** `testJobs` and `testService` move their clock meanwhile. */
+  awaitStop(stopping: Promise<void>): Promise<void> {
     return stopping;
   }
 

@@ -62,6 +62,10 @@ export class JobWorker {
     return all.size === 0 ? undefined : Math.max(...all);
   }
 
+  get runs(): ReadonlySet<object> {
+    return this.#runs;
+  }
+
   get isRunning(): boolean {
     return this.#runs.size > 0;
   }

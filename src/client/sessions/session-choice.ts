@@ -63,8 +63,9 @@ export class SessionChoice implements ClientSessions {
     const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
     // The registry's own session sets `trapExits`. Otherwise the removal of one linked table entry
     // would end the session and everything it owns, although the user never chose to use a session.
-    const own = { ttlMs: settings.sessionTtlMs, label, metadata: NO_METADATA, trapExits: true };
-    const open = (): Promise<ClientSession> => this.#open(own, true, { timeout });
+    const own = { label, metadata: NO_METADATA, trapExits: true };
+    const open = (): Promise<ClientSession> =>
+      this.#open({ ...own, ttlMs: settings.sessionTtlMs }, true, { timeout });
     this.#own = new OwnSession(open, environment);
   }
 

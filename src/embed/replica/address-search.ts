@@ -15,12 +15,18 @@ import type { ReplicaSetup } from './options.ts';
 const RETRY_MS = 500;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 const FIRST_WARNING_MS = 8_000;
+/** A taken port is reported sooner: before the first call of a script times out. */
+const TAKEN_SOONER_MS = 6_000;
 const NEXT_WARNING_MS = 30_000;
 const NO_ADDRESS = 'does not know its address';
 const NOT_LISTED =
   'discovery lists no address at which it can listen. Discovery must list every replica, ' +
   'ready or not: in Kubernetes, use a headless service with publishNotReadyAddresses. Or set ' +
   'advertise';
+/** The remedy for a second process with a replica's variables. */
+export const BESIDE_REPLICA: string =
+  'Each replica needs its own address and data. Run a script or further workers as clients: for ' +
+  "Holdfast.service, set HOLDFAST_ENDPOINTS to a replica's address";
 
 export interface AddressSearch {
   readonly discovery: Discovery;
@@ -91,6 +97,9 @@ async function openWhenListed<T>(
       });
       if (local === undefined) continue;
       const fault = await tryListening(local);
+      if (fault === 'EADDRINUSE') {
+        why = `another process listens at ${address}, so this one waits. ${BESIDE_REPLICA}`;
+      }
       // Skip an address at which this process cannot listen. But with the option `listen` the port
       // is fixed, so let `open` report that it is in use.
       if (fault !== undefined && (listen === undefined || fault !== 'EADDRINUSE')) continue;
@@ -103,7 +112,7 @@ async function openWhenListed<T>(
       }
     }
     http.starting(() => `${NO_ADDRESS}: ${why}`);
-    if (environment.now() >= warnAtMs) {
+    if (environment.now() >= warnAtMs - (why.endsWith(BESIDE_REPLICA) ? TAKEN_SOONER_MS : 0)) {
       warnAtMs = environment.now() + NEXT_WARNING_MS;
       environment.log('warn', `this replica ${NO_ADDRESS}: ${why}`);
     }

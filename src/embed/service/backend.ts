@@ -4,24 +4,21 @@ import type { Route } from '../../client/link/link.ts';
 import type { StartedRegistry } from '../registry-node.ts';
 import type { ServiceStatus } from './api.ts';
 
-/** A node that runs in the service's process. */
-export type HostedNode = Pick<
+/** What a service uses of a node that runs in its process. */
+export interface NodeView extends Pick<
   StartedRegistry,
-  | 'address'
-  | 'status'
-  | 'metrics'
-  | 'renewCertificates'
-  | 'stop'
-  | 'stopped'
-  | 'leading'
-  | 'localMachines'
->;
+  'status' | 'metrics' | 'renewCertificates' | 'leading'
+> {
+  readonly localMachines: Pick<StartedRegistry['localMachines'], 'registry'>;
+}
+
+export type HostedNode = NodeView & Pick<StartedRegistry, 'address' | 'stop' | 'stopped'>;
 
 export interface BackendEvents {
   /** Aborts a start that still waits. */
   readonly signal: AbortSignal;
   /** This process runs that node from now on, or none. */
-  readonly hosts: (node: HostedNode | undefined) => void;
+  readonly hosts: (node: NodeView | undefined) => void;
 }
 
 export interface OpenBackend extends Route {

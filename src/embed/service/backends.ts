@@ -12,6 +12,7 @@ import { FileLogStore, lockDirectory, MemoryLogStore } from '../../log-store/ind
 import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
 import { startRegistryNode } from '../registry-node.ts';
+import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import { startReplica } from '../replica/replica-node.ts';
 import type { ServiceOptions } from './api.ts';
@@ -81,8 +82,7 @@ function asReplica(name: string, options: ServiceOptions): Backend {
 
 function withRemedyForScripts(error: HoldfastError): never {
   if (error.code !== 'address-in-use' && error.code !== 'data-in-use') throw error;
-  const remedy = "For a script beside a replica, set HOLDFAST_ENDPOINTS to that replica's address";
-  throw new HoldfastError(error.code, `${error.message}. ${remedy}`, { cause: error });
+  throw new HoldfastError(error.code, `${error.message}. ${BESIDE_REPLICA}`, { cause: error });
 }
 
 function asLocal(name: string, options: ServiceOptions, log: NodeLogger): Backend {

@@ -58,8 +58,9 @@ function processHost(name: string, options: ServiceOptions, log: NodeLogger): Se
   const drains: Drain[] = [];
   let started: StartedNode | undefined;
   return {
-    environment: systemClientEnvironment,
-    timers: systemTimers,
+    // Copies, since `moveTo` overwrites them.
+    environment: { ...systemClientEnvironment },
+    timers: { ...systemTimers },
     log,
     backend() {
       if (isBuild(process.env)) return undefined;

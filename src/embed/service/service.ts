@@ -6,7 +6,7 @@ import { DeferredLink } from '../../client/link/deferred-link.ts';
 import { MemberCalls } from '../../client/link/member-calls.ts';
 import { RegistryClient } from '../../client/registry-client.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
-import { registrySettings } from '../../client/values/settings.ts';
+import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { bindContext, type TimerSource } from '../../system/index.ts';
@@ -19,7 +19,7 @@ import { handOverMs } from '../replica/options.ts';
 import { checkDrain, type Drain } from '../shutdown/drains.ts';
 import type { StartedNode } from '../shutdown/participant.ts';
 import type { HoldfastService, ServiceOptions, ServiceStatus } from './api.ts';
-import type { Backend, HostedNode, OpenBackend } from './backend.ts';
+import type { Backend, NodeView, OpenBackend } from './backend.ts';
 
 /** The process around a service. `testService` and simulations replace it. */
 export interface ServiceHost {
@@ -59,8 +59,9 @@ export class Service implements HoldfastService {
   readonly jobs: ClientJobs;
   readonly stopped: Promise<HoldfastError | undefined>;
   #onStopped!: (why: HoldfastError | undefined) => void;
-  readonly #host: ServiceHost;
-  readonly #definitions: NonNullable<ServiceOptions['machines']>;
+  readonly #options: ServiceOptions;
+  #host: ServiceHost;
+  readonly #settings: RegistrySettings;
   readonly #link: DeferredLink;
   readonly #leaderships: Leaderships;
   readonly #machines: LocalMachines;
@@ -68,13 +69,13 @@ export class Service implements HoldfastService {
   #phase: Phase = { type: 'idle' };
   /** Settles when the last start has ended, also where a shutdown keeps its result back. */
   #opening: Promise<unknown> | undefined;
-  #node: HostedNode | undefined;
+  #node: NodeView | undefined;
 
   constructor(name: string, options: ServiceOptions, host: ServiceHost) {
     const { environment, timers, log } = host;
     this.name = name;
     this.#host = host;
-    this.#definitions = options.machines ?? {};
+    this.#options = options;
     this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
     this.#link = new DeferredLink(environment, () => void this.#startForCall());
     const members = new MemberCalls(this.#link, {
@@ -84,14 +85,14 @@ export class Service implements HoldfastService {
       connectTimeoutMs: CONNECT_TIMEOUT_MS,
       silenceMs: SILENCE_MS,
     });
-    const settings = registrySettings(options.registry ?? {});
-    this.registry = new RegistryClient(this.#link, environment, settings, members);
+    this.#settings = registrySettings(options.registry ?? {});
+    this.registry = new RegistryClient(this.#link, environment, this.#settings, members);
     this.jobs = this.registry.jobs;
     this.jobs.replacesHandlers = true;
     this.jobs.worker.isPaused = true;
     this.#leaderships = new Leaderships(name);
     const unhosted = {
-      machineOf: (machine: string) => this.#definitions[machine]?.guest(),
+      machineOf: (machine: string) => options.machines?.[machine]?.guest(),
       serves: () => false,
     };
     this.#machines = new LocalMachines(
@@ -103,9 +104,25 @@ export class Service implements HoldfastService {
     this.#machines.replacesHandlers = true;
   }
 
+  /** A getter, so that `console.log` of a service shows no secret. */
+  get options(): ServiceOptions {
+    return this.#options;
+  }
+
+  /** Gives a service that has not started to `testService`. Its parts keep their references. */
+  moveTo(host: ServiceHost, sessionTtlMs: number): void {
+    Object.assign(this.#host.environment, host.environment);
+    Object.assign(this.#host.timers, host.timers);
+    Object.assign(this.#settings, { sessionTtlMs });
+    this.#host = host;
+    this.jobs.worker.resume();
+  }
+
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {
     // A reloaded module has a new definition, but the node runs the first.
-    const first = Object.entries(this.#definitions).find(([name]) => name === definition?.name);
+    const first = Object.entries(this.#options.machines ?? {}).find(
+      ([name]) => name === definition?.name,
+    );
     const used = (first?.[1] ?? definition) as LocalDefinition<Calls>;
     return this.registry.machine(this.#machines.withLocal(used, () => this.#node?.status()));
   }
@@ -165,7 +182,7 @@ export class Service implements HoldfastService {
     return { stopper, stopped: this.stopped, stop: () => this.stop() };
   }
 
-  readonly #hosts = (node: HostedNode | undefined): void => {
+  readonly #hosts = (node: NodeView | undefined): void => {
     this.#node = node;
     node?.leading.forwardTo(this.#leaderships);
   };

@@ -14,12 +14,15 @@ const REMEDY =
 
 export class LoopStalls {
   readonly #environment: Environment;
+  readonly #isAlone: () => boolean;
   #totalMs = 0;
   #lastMs = 0;
   #endedAt = -Infinity;
   #warnedAt = -Infinity;
 
-  constructor(environment: Environment) {
+  /** @param isAlone whether the node is the only member, whose stalls cause no election */
+  constructor(environment: Environment, isAlone: () => boolean = () => false) {
+    this.#isAlone = isAlone;
     this.#environment = environment;
   }
 
@@ -43,6 +46,6 @@ export class LoopStalls {
     this.#endedAt = this.#environment.now();
     if (this.#endedAt - this.#warnedAt < REPEAT_MS) return;
     this.#warnedAt = this.#endedAt;
-    this.#environment.log('warn', this.recent!);
+    this.#environment.log('warn', this.recent!, this.#isAlone());
   }
 }

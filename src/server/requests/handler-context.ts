@@ -2,6 +2,7 @@
 import type { HoldfastError } from '../../base/index.ts';
 import type { TrackedConnection } from '../../connections/index.ts';
 import type { CallOptions, CallResult, RaftNode } from '../../node/index.ts';
+import type { RecoveringNode } from '../auth/rights-recovery.ts';
 import type {
   BackupOrigin,
   Diagnostic,
@@ -35,7 +36,7 @@ export type Diagnose = (diagnostic: Diagnostic) => Promise<string>;
 
 /** Shared by all request handlers of a node. */
 export interface HandlerContext {
-  readonly node: RaftNode;
+  readonly node: ServedNode;
   /**
    * This node's applied state. It cannot be read while a long command is unfinished, so
    * `readBarrier` waits until then.
@@ -119,3 +120,8 @@ export interface ClientScope {
   readonly login: ClientLogin;
   readonly ends: RequestEnds;
 }
+
+/** What serving clients takes of a node. */
+export type ServedNode = RecoveringNode &
+  Pick<RaftNode, 'id' | 'clock' | 'status' | 'members' | 'isBehind'> &
+  Pick<RaftNode, 'propose' | 'leaderQuery' | 'changeMembership' | 'transfer'>;

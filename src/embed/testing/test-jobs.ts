@@ -1,23 +1,13 @@
 /** `testJobs`: the rules and the worker of jobs without a cluster, on a clock that a test moves. */
 import { EventEmitter, on } from 'node:events';
-import { checkKnownOptions, HoldfastError, NEWEST_LEVEL, optionNames } from '../base/index.ts';
-import type { Duration, Jobs } from '../client/index.ts';
-import { decodeResult, encodeRequest, type JobsHost } from '../client/jobs/host.ts';
-import { ClientJobs } from '../client/jobs/jobs.ts';
-import { durationOrZero, invalid } from '../client/jobs/options.ts';
-import { JobsMachine, type JobClaims, type SyncJobsCommand } from '../jobs/index.ts';
-import { machineClock, setImmediate, setTimeout } from '../system/index.ts';
-
-/** Options of `testJobs`. */
-export interface TestJobsOptions {
-  /** The date at which the clock begins; the present by default. */
-  readonly now?: Date | undefined;
-  /**
-   * How much real time `advance` gives a handler before the clock moves on without it; 1 s by
-   * default.
-   */
-  readonly patience?: Duration | undefined;
-}
+import { checkKnownOptions, HoldfastError, NEWEST_LEVEL, optionNames } from '../../base/index.ts';
+import type { Duration, Jobs } from '../../client/index.ts';
+import { decodeResult, encodeRequest, type JobsHost } from '../../client/jobs/host.ts';
+import { ClientJobs } from '../../client/jobs/jobs.ts';
+import { durationOrZero } from '../../client/jobs/options.ts';
+import { JobsMachine, type JobClaims, type SyncJobsCommand } from '../../jobs/index.ts';
+import { machineClock, setImmediate, setTimeout } from '../../system/index.ts';
+import { TestClock, type TestJobsOptions } from './test-clock.ts';
 
 /** Jobs for a unit test. Nothing runs but in `advance`. */
 export interface TestJobs extends Jobs {
@@ -25,11 +15,6 @@ export interface TestJobs extends Jobs {
   readonly now: Date;
   /** Moves the clock, and runs everything that is or becomes due: jobs, retries and schedules. */
   advance(by?: Duration): Promise<void>;
-}
-
-interface Timer {
-  readonly due: number;
-  readonly callback: () => void;
 }
 
 const NAMES = optionNames<TestJobsOptions>({ now: true, patience: true });
@@ -48,19 +33,15 @@ const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate
  */
 export function testJobs(options: TestJobsOptions = {}): TestJobs {
   checkKnownOptions('testJobs', options, NAMES);
-  const date = (options.now ?? new Date()).getTime?.();
-  if (!(date >= 0)) throw invalid('now must be a valid Date');
-  return new FakeJobs(new FakeHost(date), durationOrZero(options.patience ?? '1s', 'patience'));
+  return new FakeJobs(new FakeHost(options));
 }
 
 class FakeJobs extends ClientJobs implements TestJobs {
   readonly #host: FakeHost;
-  readonly #patienceMs: number;
 
-  constructor(host: FakeHost, patienceMs: number) {
+  constructor(host: FakeHost) {
     super(host);
     this.#host = host;
-    this.#patienceMs = patienceMs;
   }
 
   get now(): Date {
@@ -77,7 +58,7 @@ class FakeJobs extends ClientJobs implements TestJobs {
   }
 
   /** Moves the clock until the runs have ended or were aborted. */
-  protected override async awaitStop(stopping: Promise<void>): Promise<void> {
+  override async awaitStop(stopping: Promise<void>): Promise<void> {
     this.#host.resume();
     const isOver = (): Promise<boolean> =>
       Promise.race([stopping.then(() => true), this.#settle().then(() => false)]);
@@ -93,15 +74,14 @@ class FakeJobs extends ClientJobs implements TestJobs {
         isFirst ? setImmediate(resolve) : setTimeout(resolve, 1),
       );
       this.#host.nextTimer(this.#host.date)?.callback();
-      const isPatient = machineClock.now() < this.#host.claimedAtMs + this.#patienceMs;
+      const isPatient = machineClock.now() < this.#host.claimedAtMs + this.#host.patienceMs;
       const isBusy = worker.isRunning || this.#host.proposals > 0;
       if (!worker.isSending && !(isBusy && isPatient)) return;
     }
   }
 }
 
-class FakeHost implements JobsHost {
-  date: number;
+class FakeHost extends TestClock implements JobsHost {
   /** The real time at which a run began last. */
   claimedAtMs = 0;
   /** The program's commands that are on their way. A handler need not await its `add`. */
@@ -109,7 +89,6 @@ class FakeHost implements JobsHost {
   readonly label = 'test';
   readonly requestTimeoutMs = 1_000;
   readonly #rules = new JobsMachine();
-  readonly #timers = new Set<Timer>();
   readonly #events = new EventEmitter();
   /** The worker's commands wait for this, so that no handler runs outside of `advance`. */
   #resumed!: Promise<void>;
@@ -117,8 +96,8 @@ class FakeHost implements JobsHost {
   /** The calls of `resume` that no `hold` has followed. */
   #movers = 1;
 
-  constructor(date: number) {
-    this.date = date;
+  constructor(options: TestJobsOptions) {
+    super(options);
     this.hold();
   }
 
@@ -134,11 +113,7 @@ class FakeHost implements JobsHost {
   readonly environment: JobsHost['environment'] = {
     now: () => this.date,
     random: () => 0,
-    setTimer: (delayMs, callback) => {
-      const timer = { due: this.date + delayMs, callback };
-      this.#timers.add(timer);
-      return () => this.#timers.delete(timer);
-    },
+    setTimer: this.setTimer,
   };
 
   readonly machine: JobsHost['machine'] = {
@@ -156,18 +131,10 @@ class FakeHost implements JobsHost {
     operation: () => {
       throw new HoldfastError(
         'invalid-argument',
-        'testJobs does not support transactions: use Holdfast.start',
+        'testJobs does not support transactions: use testService',
       );
     },
   };
-
-  /** Takes the first timer that is due by `end`, and moves the clock to it. */
-  nextTimer(end: number): Timer | undefined {
-    let first: Timer | undefined;
-    for (const timer of this.#timers) if (timer.due < (first?.due ?? end + 1)) first = timer;
-    if (first !== undefined && this.#timers.delete(first)) this.date = first.due;
-    return first;
-  }
 
   async #sync(body: Uint8Array): Promise<Uint8Array> {
     // A declaration takes effect at once, without claims.

@@ -1,0 +1,186 @@
+/** `testService`: the real client and the real rules, without ports, files or real time. */
+import { checkKnownOptions, optionNames } from '../../base/index.ts';
+import type { Duration } from '../../client/index.ts';
+import { durationOrZero, invalid } from '../../client/jobs/options.ts';
+import type { OpenEndpoint } from '../../client/link/link.ts';
+import { RetryingLink } from '../../client/link/retrying-link.ts';
+import { MemoryLogStore } from '../../log-store/index.ts';
+import { NodeLogger } from '../../node/index.ts';
+import { emptyRegistry } from '../../server/index.ts';
+import { DirectNode } from '../../server/lifecycle/direct-node.ts';
+import { resolveOptions } from '../../server/lifecycle/server-options.ts';
+import { machineClock, setImmediate, setTimeout } from '../../system/index.ts';
+import { Leaderships } from '../leaderships.ts';
+import type { HoldfastService, ServiceOptions } from '../service/api.ts';
+import type { Backend } from '../service/backend.ts';
+import { Service, type ServiceHost } from '../service/service.ts';
+import { TestClock, type TestJobsOptions } from './test-clock.ts';
+
+/** Options of `testService`: those of its clock, and those of a service that change results. */
+export interface TestServiceOptions
+  extends TestJobsOptions, Pick<ServiceOptions, 'machines' | 'limits' | 'registry' | 'log'> {}
+
+/** A service for a unit test. Its clock stands still, except in `advance` and in a stop. */
+export interface TestService extends HoldfastService {
+  /** The date of the clock. `Date.now()` is not changed. */
+  readonly now: Date;
+  /**
+   * Moves the clock, and waits for everything that is or becomes due: jobs and their retries,
+   * schedules, TTLs, waits for locks, and the timers and effects of state machines.
+   */
+  advance(by?: Duration): Promise<void>;
+}
+
+/** With the usual TTL, each session would be renewed 17,000 times a day. */
+const SESSION_TTL_MS = 86_400_000;
+const ofClock = { now: true, patience: true } as const;
+const CLOCK_NAMES = optionNames<TestJobsOptions>(ofClock);
+const NAMES = optionNames<TestServiceOptions>({
+  ...ofClock,
+  machines: true,
+  limits: true,
+  registry: true,
+  log: true,
+});
+
+/**
+ * Returns a new, empty service for a unit test. It opens no port and no file, reads no variable,
+ * and needs no cleanup.
+ */
+export function testService(options?: TestServiceOptions): TestService;
+/**
+ * Turns your program's own service into one for tests, with the handlers that it has declared. Call
+ * it once, before that service starts.
+ *
+ * @example
+ * import { node } from './holdfast.mjs';
+ * const service = testService(node, { now: new Date('2030-01-01T00:00Z') });
+ * await service.advance('3d');
+ */
+export function testService(service: HoldfastService, options?: TestJobsOptions): TestService;
+export function testService(
+  first: HoldfastService | TestServiceOptions = {},
+  second: TestJobsOptions = {},
+): TestService {
+  const own = 'moveTo' in Object(first) ? (first as Service) : undefined;
+  const options = own === undefined ? (first as TestServiceOptions) : second;
+  checkKnownOptions('testService', options, own === undefined ? NAMES : CLOCK_NAMES);
+  if (own !== undefined && (own.status().phase !== 'idle' || 'advance' in own)) {
+    throw invalid(`testService: ${own.name} is in use: call this once, before its first call`);
+  }
+  const ofService = own?.options ?? (options as TestServiceOptions);
+  const host = new TestHost(new TestClock(options), ofService);
+  return host.drive(own ?? new Service('test', ofService, host));
+}
+
+class TestHost implements ServiceHost {
+  readonly environment: ServiceHost['environment'];
+  readonly timers: ServiceHost['timers'];
+  readonly log: NodeLogger;
+  readonly #clock: TestClock;
+  readonly #options: ReturnType<typeof resolveOptions>;
+  /** The real time at which each running job or effect was first seen. */
+  readonly #seenAtMs = new WeakMap<object, number>();
+  readonly #effects = new Set<object>();
+  #deferred = 0;
+
+  constructor(clock: TestClock, options: ServiceOptions) {
+    const { machines = {}, limits = {} } = options;
+    const node = { id: 'test', listen: '127.0.0.1:0', peers: {}, store: new MemoryLogStore() };
+    this.#options = resolveOptions({ ...node, machines, limits });
+    this.#clock = clock;
+    this.log = new NodeLogger(options);
+    const now = (): number => clock.date;
+    const setTimer = (delayMs: number, callback: () => void): (() => void) => {
+      if (delayMs <= 0) this.#defer(() => clock.nextTimer(clock.date)?.callback());
+      return clock.setTimer(Math.max(0, Math.ceil(delayMs)), callback);
+    };
+    const awake = { onWake: () => () => undefined, stallSince: () => 0 };
+    const warn = (text: string): void => this.log.write('warn', text);
+    this.environment = { now, date: now, setTimer, random: () => 0, warn, ...awake };
+    // An effect has a deadline for as long as its handler runs.
+    const setDeadline: typeof setTimer = (delayMs, callback) => {
+      const cancel = setTimer(delayMs, callback);
+      this.#effects.add(cancel);
+      return () => this.#effects.delete(cancel) && cancel();
+    };
+    this.timers = { setTimer, setDeadline, defer: this.#defer };
+  }
+
+  readonly #defer = (callback: () => void): void => {
+    this.#deferred += 1;
+    setImmediate(() => {
+      this.#deferred -= 1;
+      callback();
+    });
+  };
+
+  readonly backend = (): Backend => ({
+    mode: 'local',
+    description: '',
+    isEphemeral: false,
+    stop: { handOverMs: undefined, stopTimeoutMs: undefined },
+    open: async ({ hosts }) => {
+      const registry = emptyRegistry(this.#options);
+      const environment = { ...this.environment, defer: this.#defer, log: this.log.write };
+      const node = new DirectNode(registry, 'test', environment);
+      const leading = new Leaderships(node.id);
+      leading.changed(1, { leftMs: Infinity, watch: () => undefined });
+      hosts({
+        leading,
+        localMachines: { registry: () => registry.view },
+        status: () => node.status(),
+        metrics: () => node.service.metrics(),
+        renewCertificates: () => undefined,
+      });
+      const open: OpenEndpoint = (_address, events) => {
+        const channel = node.service.openChannel(events);
+        events.opened(node.id);
+        return channel;
+      };
+      const limits = { maxInFlight: Infinity, connectTimeoutMs: 1, silenceMs: 0 };
+      const target = { endpoints: [node.id], open, followLeader: false };
+      const link = new RetryingLink({ ...target, ...limits, environment });
+      return { link, open, leave: async () => node.service.close() };
+    },
+  });
+
+  drive(service: Service): TestService {
+    const clock = this.#clock;
+    service.moveTo(this, this.#options.limits.maxSessionTtlMs ?? SESSION_TTL_MS);
+    const whileMoving = async (stopping: Promise<void>): Promise<void> => {
+      const isOver = (): Promise<boolean> =>
+        Promise.race([stopping.then(() => true), this.#settle(service).then(() => false)]);
+      while (!(await isOver())) clock.nextTimer(Infinity)?.callback();
+    };
+    const stop = service.stop.bind(service);
+    service.jobs.awaitStop = whileMoving;
+    service.stop = (options) => whileMoving(stop(options));
+    const advance = async (by: Duration = 0): Promise<void> => {
+      const end = clock.date + durationOrZero(by, 'the time to advance');
+      await service.start();
+      for (let timer; await this.#settle(service), (timer = clock.nextTimer(end));)
+        timer.callback();
+      clock.date = Math.max(clock.date, end);
+    };
+    const now = { get: () => new Date(clock.date) };
+    return Object.defineProperties(service, { now, advance: { value: advance } }) as never;
+  }
+
+  /** Waits until nothing is left to do at this date. A stuck handler gets its patience once. */
+  async #settle({ jobs }: Service): Promise<void> {
+    for (let quiet = 0; quiet < 2;) {
+      await new Promise((resolve) => setImmediate(resolve));
+      quiet = this.#deferred > 0 ? 0 : quiet + 1;
+      if (quiet < 2 || ![...jobs.worker.runs, ...this.#effects].map(this.#isYoung).includes(true))
+        continue;
+      await new Promise((resolve) => setTimeout(resolve, 1));
+      quiet = 0;
+    }
+  }
+
+  readonly #isYoung = (work: object): boolean => {
+    if (!this.#seenAtMs.has(work)) this.#seenAtMs.set(work, machineClock.now());
+    return machineClock.now() < this.#seenAtMs.get(work)! + this.#clock.patienceMs;
+  };
+}

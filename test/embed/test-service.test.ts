@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { defineStateMachine, Holdfast, testService } from '../../src/index.ts';
+
+const now = new Date('2030-01-01T12:00Z');
+
+test('[SERVICE-8] a nightly job takes a lock and counts, for a week', async () => {
+  const node = testService({ now });
+  const dates: string[] = [];
+  node.jobs.cron('report', '0 2 * * *', () =>
+    node.registry.withLock('report', {}, async () => {
+      await sleep(2);
+      await node.registry.increment('reports');
+      dates.push(node.now.toISOString());
+    }),
+  );
+  await node.advance('7d');
+  assert.equal((await node.registry.get('reports'))?.text(), '7');
+  assert.deepEqual(dates.slice(0, 2), ['2030-01-02T02:00:00.000Z', '2030-01-03T02:00:00.000Z']);
+  assert.equal(node.now.toISOString(), '2030-01-08T12:00:00.000Z');
+});
+
+test('[SERVICE-8] a key expires at its TTL, and a watch sees that', async () => {
+  const node = testService();
+  await node.registry.put('code', '1', { ttl: '10m' });
+  const next = node.registry.watch({ key: 'code' })[Symbol.asyncIterator]().next();
+  await node.advance(599_999);
+  assert.ok(await node.registry.get('code'));
+  await node.advance(1);
+  assert.equal((await next).value?.type, 'delete');
+  assert.equal(await node.registry.get('code'), undefined);
+});
+
+test('[SERVICE-8] a held lock lasts, a wait ends on the clock, and a session expires', async () => {
+  const node = testService();
+  const lock = await node.registry.acquire('a');
+  let outcome = 'waits';
+  node.registry.acquire('a', { wait: '5s' }).catch((error) => (outcome = error.code));
+  await node.advance(4_999);
+  assert.equal(outcome, 'waits');
+  await node.advance('1h');
+  assert.equal(outcome, 'lock-timeout');
+  assert.equal(lock.signal.aborted, false);
+
+  const session = await node.registry.openSession({ ttl: '10s', keepAlive: false });
+  const lost = await node.registry.lock('b', { session });
+  const taking = node.registry.acquire('b');
+  await node.advance('1m');
+  assert.equal(lost.signal.aborted, true);
+  assert.ok((await taking).token > lost.token);
+});
+
+test('[SERVICE-8] a job that a transaction adds is retried on the clock', async () => {
+  const node = testService({ now, log: () => undefined });
+  const mails = node.jobs.queue('mails');
+  const runs: number[] = [];
+  mails.work(() => assert.equal(runs.push(+node.now - +now), 2), { retryDelay: '1m' });
+  await node.registry
+    .txn()
+    .then(await mails.op({}, { delay: '1h' }))
+    .commit();
+  await node.advance('1d');
+  assert.deepEqual(runs, [3_600_000, 3_660_000]);
+});
+
+test('[SERVICE-8] the timers and effects of a state machine follow the clock', async () => {
+  const alarm = defineStateMachine<object, string, void, undefined, undefined, string>({
+    name: 'alarm',
+    state: () => ({}),
+    apply: (_, command, { after, effect }) =>
+      void (command === 'set' ? after('2h', 'ring') : effect('rang')),
+  });
+  const node = testService({ now, machines: { alarm } });
+  const rang: Date[] = [];
+  void node.machine(alarm).effects(() => sleep(5).then(() => void rang.push(node.now)));
+  await node.machine(alarm).propose('set');
+  await node.advance('1d');
+  assert.deepEqual(rang, [new Date('2030-01-01T14:00Z')]);
+  assert.deepEqual(await node.machine(alarm).pendingEffects(), []);
+  await node.stop();
+});
+
+test('[SERVICE-8] a handler that hangs holds up neither the clock nor a stop', async () => {
+  const node = testService({ patience: 10, log: () => undefined });
+  const queue = node.jobs.queue('stuck');
+  let signal: AbortSignal | undefined;
+  queue.work((_, run) => new Promise(() => (signal = run.signal)));
+  await queue.add({});
+  await node.advance('1s');
+  assert.equal(signal?.aborted, false);
+  await node.stop();
+  assert.equal(signal?.aborted, true);
+});
+
+test("[SERVICE-8] it takes over a program's own service, and opens nothing", async () => {
+  const own = Holdfast.service('taken-over', { discover: 'dns:nowhere.invalid:7400' });
+  own.jobs.cron('report', '0 2 * * *', () => own.registry.increment('reports'));
+  const listeners = process.listenerCount('SIGTERM');
+  const node = testService(own, { now });
+  await own.start();
+  await node.advance('3d');
+  assert.equal((await own.registry.get('reports'))?.text(), '3');
+  assert.equal(process.listenerCount('SIGTERM'), listeners);
+  assert.throws(() => testService(own), /is in use/);
+  assert.throws(() => testService({ nwo: now } as never), /nwo/);
+});
