@@ -75,6 +75,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/gateways/http2',
   ],
   'src/embed': [
+    'src/log-store',
     'src/replica',
     'src/base',
     'src/connections',

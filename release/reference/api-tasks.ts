@@ -3,6 +3,7 @@ import type { Declared } from './declarations.ts';
 
 /** How a program writes the name, the declaration that describes it, and its purpose. */
 export const FIRST_NAMES: readonly (readonly [call: string, declared: string, use: string])[] = [
+  ['Holdfast.service(name)', 'HoldfastService', 'Gives your processes locks, jobs and keys.'],
   ['Holdfast.start(options)', 'Holdfast', 'Runs a node in this process.'],
   ['connect(options)', 'connect', 'Connects to a cluster as a client.'],
   ['new FileLogStore({ path })', 'FileLogStore', "Keeps a node's data in a directory."],
@@ -25,6 +26,7 @@ export const FIRST_NAMES: readonly (readonly [call: string, declared: string, us
  * declare its names. A file belongs to the first task that matches.
  */
 const TASKS: Readonly<Record<string, RegExp>> = {
+  'Run and test a service': /embed\/(service|testing)/,
   'Start and stop a node':
     /embed\/(holdfast|embedded|registry|http|replica|shutdown|thread)|replica-status|time\/env/,
   'Connect to a cluster': /^src\/client\/(api\/)?connect|join-token|client-hello/,

@@ -122,7 +122,16 @@ describe('what a page says is printed', { concurrency: 3 }, () => {
       await inPackage(async (directory) => {
         const file = join(directory, 'program.js');
         writeFileSync(file, program.text);
-        const options = { cwd: directory, timeout: RUN_LIMIT_MS };
+        const service = {
+          HOLDFAST_DISCOVER: 'local',
+          HOLDFAST_DATA: 'own',
+          HOLDFAST_LOG_LEVEL: 'warn',
+        };
+        const options = {
+          cwd: directory,
+          env: { ...process.env, ...service },
+          timeout: RUN_LIMIT_MS,
+        };
         const { stdout, stderr } = await run(process.execPath, [file], options);
         assert.equal(withoutTimingWarnings(stderr), '');
         assert.equal(stdout, output.text);

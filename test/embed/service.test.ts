@@ -119,7 +119,7 @@ test('[SERVICE-3] a handler replaces the earlier one, whose job finishes first',
   assert.deepEqual(runs, ['old', 'new', 'report 2']);
 });
 
-test('[SERVICE-3] the newest handler of effects runs, also with a reloaded definition', async (t) => {
+test('[SERVICE-3] the newest handler of effects runs, with a reloaded definition', async (t) => {
   const { node } = serviceIn(t, { machines: { mailer: mailer() } });
   const sent: string[] = [];
   const declare = (version: number) =>

@@ -1,4 +1,4 @@
-/** Implements `HoldfastService`: a registry that exists at once, and gets its backend at a start. */
+/** Implements `HoldfastService`: a registry that exists at once, and gets its backend later. */
 import { HoldfastError, stopPlan } from '../../base/index.ts';
 import type { ClientJobs } from '../../client/jobs/jobs.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
@@ -113,7 +113,8 @@ export class Service implements HoldfastService {
   moveTo(host: ServiceHost, sessionTtlMs: number): void {
     Object.assign(this.#host.environment, host.environment);
     Object.assign(this.#host.timers, host.timers);
-    Object.assign(this.#settings, { sessionTtlMs });
+    if (this.#options.registry?.sessionTtl === undefined)
+      Object.assign(this.#settings, { sessionTtlMs });
     this.#host = host;
     this.jobs.worker.resume();
   }

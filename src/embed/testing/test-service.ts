@@ -20,7 +20,10 @@ import { TestClock, type TestJobsOptions } from './test-clock.ts';
 export interface TestServiceOptions
   extends TestJobsOptions, Pick<ServiceOptions, 'machines' | 'limits' | 'registry' | 'log'> {}
 
-/** A service for a unit test. Its clock stands still, except in `advance` and in a stop. */
+/**
+ * A service for a unit test. Its clock stands still, except in `advance` and in a stop. The default
+ * of `sessionTtl` is a day.
+ */
 export interface TestService extends HoldfastService {
   /** The date of the clock. `Date.now()` is not changed. */
   readonly now: Date;
