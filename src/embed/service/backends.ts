@@ -114,7 +114,7 @@ function asLocal(name: string, options: ServiceOptions, log: NodeLogger): Backen
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs },
     async open(events) {
-      if (options.data === undefined && !existsSync(path)) createInProject(path, log);
+      if (options.data === undefined) createInProject(path, log);
       return await openSharedStore(host, events);
     },
   };
@@ -128,14 +128,15 @@ function storeIn(data: string): FileLogStore {
 }
 
 function createInProject(path: string, log: NodeLogger): void {
+  const [isNew, ignores] = [!existsSync(path), join(path, '..', '.gitignore')];
   try {
     makeDirectory(path);
-    writeFileSync(join(path, '..', '.gitignore'), '*\n');
+    if (!existsSync(ignores)) writeFileSync(ignores, '*\n');
   } catch (error) {
     const text = `${dataDirectoryError(path, error).message}. HOLDFAST_DATA sets another directory`;
     throw new HoldfastError('data-directory', text, { cause: error });
   }
-  if (signOfProduction(process.env) === undefined) return;
+  if (!isNew || signOfProduction(process.env) === undefined) return;
   const remedy = 'If a deploy replaces that folder, set HOLDFAST_DATA to one that stays';
   log.write('warn', `this service starts without data, in ${path}. ${remedy}`);
 }
