@@ -11,6 +11,7 @@ const AREAS = [
   'LOG',
   'NET',
   'DIAL',
+  'SECRET',
   'NODE',
   'SERVICE',
   'OWN',

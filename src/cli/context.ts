@@ -14,6 +14,7 @@ import { errorWithFileNames, readTlsFiles, withFileNames, type TlsFlags } from '
 export { durationOption, numberOption, ttlOption } from './option-values.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
+const SECRET_FILE = 'HOLDFAST_SECRET_FILE';
 
 export interface GlobalOptions {
   /**
@@ -41,6 +42,10 @@ export function withGlobalOptions(program: Command): Command {
     .option('-w, --write-out <format>', 'simple, json or table', 'simple')
     .option('--timeout <duration>', 'how long to wait for a response', '5s')
     .option(
+      '--secret-file <file>',
+      "file with the cluster's secret; or set HOLDFAST_SECRET or HOLDFAST_SECRET_FILE",
+    )
+    .option(
       '--tls-ca <file>',
       'use TLS, and verify nodes with this CA certificate (PEM); or set HOLDFAST_TLS_CA',
     )
@@ -65,6 +70,7 @@ export function globalFormat(command: Command): Format {
 interface GlobalFlags extends TlsFlags {
   readonly endpoints: string;
   readonly discover?: string;
+  readonly secretFile?: string;
   readonly tlsServerName?: string;
   readonly writeOut: string;
   readonly timeout: string;
@@ -121,8 +127,15 @@ async function clientTls(flags: GlobalFlags): Promise<ConnectOptions['tls']> {
   const texts = await readTlsFiles(files);
   const serverName = flags.tlsServerName ?? process.env['HOLDFAST_TLS_SERVER_NAME'];
   const tls = serverName ? { ...texts, serverName } : texts;
+  const { loadTls, secretFromVariables, secretInFile, secretTls } =
+    await import('../protocol/index.ts');
+  const secret =
+    flags.secretFile === undefined
+      ? secretFromVariables({ ...process.env, [SECRET_FILE]: pathInVariable(SECRET_FILE) })
+      : secretInFile(flags.secretFile, '--secret-file');
+  if (secret !== undefined) return secretTls({ secret, tls });
   try {
-    if (tls !== undefined) (await import('../protocol/index.ts')).loadTls(tls);
+    if (tls !== undefined) loadTls(tls);
     return tls;
   } catch (error) {
     throw errorWithFileNames(error, files);

@@ -95,7 +95,8 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
 
 const EXPIRED = 'renew the certificate, or replace the CA, that has expired';
 
-function adviceFor({ code, fields }: HoldfastError): string | undefined {
+function adviceFor({ code, fields, message }: HoldfastError): string | undefined {
+  if (code === 'wrong-certificate' && message.includes('HOLDFAST_SECRET')) return undefined;
   // Add no advice for a client that has not logged in: the error's message already says to log in.
   if (fields?.reason === 'anonymous') return undefined;
   return fields?.reason === 'certificate-expired' ? EXPIRED : ADVICE[code];

@@ -19,6 +19,7 @@ import { addLockListCommands } from './commands/locks-list.ts';
 import { addLockCommands } from './commands/locks.ts';
 import { addMachineCommands } from './commands/machines.ts';
 import { addMapCommands } from './commands/map.ts';
+import { addPageCommand } from './commands/page.ts';
 import { addQuotaCommands } from './commands/quotas.ts';
 import { addRoleCommands } from './commands/roles.ts';
 import { addServeCommand } from './commands/serve.ts';
@@ -52,7 +53,13 @@ const GROUPS: Readonly<Record<string, readonly ((program: Command) => void)[]>> 
   'Users and permissions:': [addAccessCommands, addUserCommands, addRoleCommands, addQuotaCommands],
   'Back up and restore:': [addSnapshotCommands, addRecoverCommand],
   'Move data:': [addImportCommand, addExportCommand, addChangeStoreCommand],
-  'Diagnose:': [addStatusCommand, addVerifyCommand, addDebugCommand, addLogLevelCommand],
+  'Diagnose:': [
+    addStatusCommand,
+    addPageCommand,
+    addVerifyCommand,
+    addDebugCommand,
+    addLogLevelCommand,
+  ],
 };
 
 function packageVersion(): string {

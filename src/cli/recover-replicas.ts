@@ -105,7 +105,7 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
   const clusterId = survivors[0]?.clusterId;
   if (clusterId === undefined) {
     const remedy =
-      'Give the clusterName as --cluster, and with TLS the certificate of the replicas';
+      'Give the clusterName as --cluster, and the secret or certificate of the replicas';
     const none = ': there is nothing to recover here. Check --discover or --endpoints';
     const text = silent.length === 0 ? none : `. Could not ask ${silent.join(', ')}. ${remedy}`;
     const message = `no replica that responds belongs to a cluster${text}`;

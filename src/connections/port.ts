@@ -6,9 +6,11 @@ import {
   certificateFault,
   ClientChains,
   formatAddress,
+  isOfSecret,
   KEEP_ALIVE_DELAY_MS,
   lookupHost,
   parseAddress,
+  SAME_SECRET,
   secureOptions,
   whenTrustEnds,
   type HostAndPort,
@@ -177,7 +179,7 @@ export class Port {
       accepted(connection);
     });
     server.on('tlsClientError', (error, socket) => {
-      this.#endHandshake(socket)?.cut('protocol', `TLS failed: ${tlsFailureText(error)}`);
+      this.#endHandshake(socket)?.cut('protocol', tlsFailureText(error, tls));
       socket.destroy();
     });
     return server;
@@ -197,9 +199,10 @@ export class Port {
 }
 
 /** Describes a failed TLS handshake by its most likely cause, or else by OpenSSL's message. */
-function tlsFailureText(error: Error): string {
-  if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
-  return 'a plaintext connection to a TLS port';
+function tlsFailureText(error: Error, tls: PortTls): string {
+  const isPlain = /wrong version number|http request/.test(error.message);
+  if (isPlain && isOfSecret(tls)) return `it has no secret: ${SAME_SECRET}`;
+  return `TLS failed: ${isPlain ? 'a plaintext connection to a TLS port' : error.message.trim()}`;
 }
 
 function endpointsOf(socket: Socket): string {

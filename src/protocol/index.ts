@@ -43,3 +43,4 @@ export {
   serverNameSchema,
 } from './validation.ts';
 export { clientDefects, loadTls, pemText, type PemTexts } from '../wire/index.ts';
+export { secretFromVariables, secretInFile, secretTls } from '../wire/index.ts';

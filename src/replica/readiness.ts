@@ -183,8 +183,10 @@ function describeSilence(silent: readonly Silent[], vacantAfterMs: number): stri
   }
   const waits = `${text}, which must respond before a new one is made`;
   if (differs('tls')) {
-    const changes = 'If this deploy turns TLS on or off, or changes its CA or names';
-    return `${waits}. ${changes}, ${NO_ROLLING_CHANGE}`;
+    const changes =
+      'If this deploy adds or drops the secret, turns TLS on or off, or changes its CA or names';
+    const replace = 'To replace a secret, deploy OLD,NEW, then NEW,OLD, then NEW';
+    return `${waits}. ${replace}. ${changes}, ${NO_ROLLING_CHANGE}`;
   }
   const isEndless = vacantAfterMs === Infinity && silent.some(({ isVacant }) => isVacant);
   return (

@@ -111,9 +111,9 @@ function describeOtherProtocol(opening: Uint8Array): string {
   if (/^(GET|POST|PUT|HEAD|OPTI|DELE)/.test(text)) return ' (an HTTP request?)';
   if (text.startsWith('HTTP')) return ' (an HTTP server?)';
   if (opening[0] === 0x16 && (opening[1] ?? 3) === 3)
-    return ' (a TLS connection to a plaintext port?)';
+    return ' (a TLS connection to a plaintext port? This node has no secret or TLS)';
   if (opening[0] === 0x15 && (opening[1] ?? 3) === 3)
-    return ' (a plaintext connection to a TLS port?)';
+    return ' (a plaintext connection to a TLS port? This process has no secret or TLS)';
   return '';
 }
 

@@ -3,12 +3,17 @@ import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { HostAndPort } from './address.ts';
 import { lookupHost } from './host-lookup.ts';
 import type { TlsInput } from './pem.ts';
+import { SECRET_HOST } from './secret-certificates.ts';
+import { isOfSecret, SAME_SECRET } from './secret.ts';
 import { secureOptions } from './secure-context.ts';
 
 /** After this much silence the operating system sends TCP keepalive probes. */
 export const KEEP_ALIVE_DELAY_MS = 10_000;
 /** The words by which an error names a slow lookup. */
 export const SLOW_LOOKUP = 'waiting for the DNS lookup';
+
+/** Part of Node.js's error message when the peer closes the connection during the TLS handshake. */
+export const ENDED_EARLY = 'disconnected before secure TLS connection';
 
 /** Node.js's default of 250 ms for each address is less than a round trip between continents. */
 const EACH_ADDRESS = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 500 };
@@ -17,7 +22,8 @@ const EACH_ADDRESS = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 5
 const resolving = new WeakSet<Socket>();
 
 /**
- * Begins to connect to a node; `tls` undefined for plain TCP.
+ * Begins to connect to a node; `tls` undefined for plain TCP. Use the socket only after
+ * `whenOpen`, which completes the check of the certificate.
  * @param servername the name that the node's certificate must have; by default `host`
  * @param attempt selects the address of a name that is tried first. Node.js takes the first that
  * accepts TCP, and gives all but the last little time, so retries must vary the order.
@@ -42,15 +48,44 @@ export function openSocket(
   const target = { host, port, lookup, ...EACH_ADDRESS };
   // Set `rejectUnauthorized` explicitly, so that the environment variable
   // NODE_TLS_REJECT_UNAUTHORIZED cannot disable the certificate check.
+  const rejectUnauthorized = !isOfSecret(tls);
   const socket: Socket =
     tls === undefined
       ? connectTcp(target)
-      : connectTls({ ...secureOptions(tls), ...target, servername, rejectUnauthorized: true });
+      : connectTls({ ...secureOptions(tls), ...target, servername, rejectUnauthorized });
+  if (socket instanceof TLSSocket) explainSecrets(socket, isOfSecret(tls));
   if (isIP(host) === 0) resolving.add(socket);
   // Set both on the socket, because `tls.connect` ignores them as options in Node.js 20 and 22.
   // Nagle's algorithm is off, since it delays a small message until the previous one is
   // acknowledged.
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
+}
+
+/** Calls `opened` once a socket of `openSocket` has reached a node that it may trust. */
+export function whenOpen(socket: Socket, opened: () => void): Socket {
+  if (!(socket instanceof TLSSocket)) return socket.once('connect', opened);
+  return socket.once('secureConnect', () => {
+    if (socket.authorized) return opened();
+    // Node.js would drop the handshake's last message, from which the node learns the reason.
+    const fail = (): Socket => socket.destroy(new Error(String(socket.authorizationError)));
+    socket.once('data', fail).once('end', fail).end();
+  });
+}
+
+/** Rewords the errors of a handshake for users of a secret, who have seen no certificate. */
+function explainSecrets(socket: TLSSocket, hasSecret: boolean): void {
+  let needsSecret = false;
+  socket.prependOnceListener('secure', () => {
+    needsSecret = socket.getPeerCertificate()?.subject?.CN === SECRET_HOST;
+  });
+  socket.once('error', (error) => {
+    if (hasSecret && error.message.includes(ENDED_EARLY)) {
+      error.message = 'it closed the connection: it has no secret, or is stopping or overloaded';
+    } else if (socket.authorizationError && (hasSecret || needsSecret)) {
+      const own = hasSecret ? 'it has another secret' : 'this process has no secret';
+      error.message = `${needsSecret ? own : 'it has certificates, and no secret'}: ${SAME_SECRET}`;
+    }
+  });
 }
 
 /** Names the step that a new socket of `openSocket` waits for, as the end of a timeout's error. */

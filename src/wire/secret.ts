@@ -6,6 +6,10 @@ import { certificatesOf, SECRET_HOST, type SecretTls } from './secret-certificat
 /** Anybody who reaches a port gets a certificate, against which guesses can be tried offline. */
 const MIN_CHARS = 32;
 export const MAKE_SECRET = 'make one with `openssl rand -hex 32`';
+export const SAME_SECRET =
+  'give all nodes and clients the same one (HOLDFAST_SECRET, or the option secret)';
+/** Ends the error of a plaintext connection that was closed at once, as a port with TLS does. */
+export const MAY_NEED_SECRET = ' (this node has no secret or TLS: does the other one?)';
 
 /**
  * Returns the TLS options that `secret` stands for; undefined without a secret.

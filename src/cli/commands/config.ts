@@ -36,12 +36,13 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
         print(effectiveSettings(config), format);
         return;
       }
-      const { tlsOptions } = await import('../config/start-options.ts');
+      const { secretOption, tlsOptions } = await import('../config/start-options.ts');
       const files = tlsFiles(config.values);
       const log = (_level: string, line: string): void =>
         void process.stderr.write(`warning: ${withFileNames(line, files)}\n`);
       try {
-        effectiveSettings(config, { ...(await tlsOptions(config.values)), log });
+        const access = { ...secretOption(config.given), ...(await tlsOptions(config.values)) };
+        effectiveSettings(config, { ...access, log });
       } catch (error) {
         throw errorWithFileNames(error, files);
       }

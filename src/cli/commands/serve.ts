@@ -44,6 +44,9 @@ The --machines file has \`export const machines = { orders }\`, where each value
 defineStateMachine. If it exports a function \`start\`, that is called with the running node, so
 that it can register effect handlers. Start every node with the same file.
 
+With HOLDFAST_SECRET or --secret-file the port is encrypted, and admits only nodes and clients with
+that secret: see docs/operators/how-to/secret.md.
+
 With --tls-cert and --tls-key the port accepts TLS only; with --tls-ca as well, peers and clients
 need a certificate from that CA. Start every node this way. --peer-certificates says which of these
 certificates may join as a node:
@@ -127,10 +130,12 @@ async function startNode(
   const { data, store: kind } = values;
   for (const notice of notices) log.note('warn', notice);
   checkHasData(values);
-  const { checkOptions, startOptions, tlsOptions } = await import('../config/start-options.ts');
+  const { checkOptions, secretOption, startOptions, tlsOptions } =
+    await import('../config/start-options.ts');
   const file = values.machines === undefined ? undefined : await loadMachines(values.machines);
   const machines = file === undefined ? {} : { machines: file.machines };
-  const options = { ...startOptions(values), ...(await tlsOptions(values)), ...machines };
+  const access = { ...secretOption(given), ...(await tlsOptions(values)) };
+  const options = { ...startOptions(values), ...access, ...machines };
   const adminFile = values['admin-file'];
   const admin = adminFile === undefined ? undefined : await readAdmin(adminFile);
   // Validate first, so that invalid options leave no data directory behind.

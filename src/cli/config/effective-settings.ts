@@ -1,5 +1,5 @@
 /** Lists every setting of `serve` with its effective value and its source. */
-import { defaultLimits, type ServerTls } from '../../index.ts';
+import { defaultLimits, type StartOptions } from '../../index.ts';
 import { isSecret } from './flags.ts';
 import type { Config } from './load.ts';
 import { SETTING_NAMES } from './schema.ts';
@@ -23,15 +23,15 @@ export interface EffectiveSetting {
 
 /**
  * Validates the configuration, and returns every setting with its value and source.
- * @param tls the contents of the PEM files, if they are to be checked, and a log for their warnings
+ * @param access the PEM texts or the secret, if they are to be checked, and a log for warnings
  * @throws HoldfastError `invalid-argument` for conflicting values
  */
 export function effectiveSettings(
   { values, given }: Pick<Config, 'values' | 'given'>,
-  tls: { readonly tls?: ServerTls; readonly log?: (level: string, line: string) => void } = {},
+  access?: Pick<StartOptions, 'tls' | 'secret' | 'log'>,
 ): EffectiveSetting[] {
   const options = startOptions(values);
-  const checked = checkOptions({ ...options, ...tls }, given);
+  const checked = checkOptions({ ...options, ...(access ?? { insecure: true }) }, given);
   const active: Readonly<Record<string, Value>> = {
     ...checked.serviceLimits,
     ...defaultLimits,

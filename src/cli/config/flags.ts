@@ -157,6 +157,11 @@ const TABLE = {
     flag: '--skip-entry <tokens>',
     help: 'last resort: skip a log entry; see docs/operators/runbooks/failing-entry.md',
   },
+  'secret-file': {
+    rule: 'text',
+    flag: '--secret-file <file>',
+    help: 'file with the secret that all nodes and clients need; or set HOLDFAST_SECRET',
+  },
   insecure: {
     rule: 'yesOrNo',
     flag: '--insecure',

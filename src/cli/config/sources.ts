@@ -76,11 +76,14 @@ export function fromEnvironment(
   ignored: (variable: string) => void,
 ): Settings {
   const known = new Map(names.map((name) => [variableOf(name), name]));
-  const short = [...known.keys()].map((variable) => variable.slice(PREFIX.length));
+  const short = [...known.keys(), 'HOLDFAST_SECRET'].map((variable) =>
+    variable.slice(PREFIX.length),
+  );
   const settings: Settings = new Map();
   for (const [variable, value = ''] of Object.entries(environment)) {
     const name = known.get(variable);
-    if (value === '') continue;
+    // The secret is no setting, so that nothing can print it. `secretOption` reads it.
+    if (value === '' || variable === 'HOLDFAST_SECRET') continue;
     if (name !== undefined) {
       settings.set(name, { value, source: 'environment', place: variable });
       continue;

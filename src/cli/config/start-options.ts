@@ -9,6 +9,7 @@ import {
   type ReplicaOptions,
   type ServerTls,
 } from '../../index.ts';
+import { secretFromVariables, secretInFile } from '../../protocol/index.ts';
 import { readTlsFiles, tlsFiles } from '../tls-files.ts';
 import { usageError } from '../exit.ts';
 import { readText } from '../text-file.ts';
@@ -122,6 +123,15 @@ export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTl
       ...(joinToken === undefined ? {} : { joinToken }),
     },
   };
+}
+
+/** Reads the secret. As with settings, the flag overrides the variables, and they the file. */
+export function secretOption(given: ReadonlyMap<string, Given>): { secret: string | undefined } {
+  const { value, source, place = '' } = given.get('secret-file') ?? {};
+  const path = typeof value === 'string' ? value : undefined;
+  const env = { ...process.env, HOLDFAST_SECRET_FILE: source === 'environment' ? path : '' };
+  const ofVariables = source === 'flag' ? undefined : secretFromVariables(env);
+  return { secret: ofVariables ?? (path === undefined ? path : secretInFile(path, place)) };
 }
 
 /**

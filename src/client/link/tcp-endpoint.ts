@@ -21,6 +21,7 @@ import {
   type ClientWelcome,
   decodeClientWelcome,
   encodeClientHello,
+  ENDED_EARLY,
   formatAddress,
   type Frame,
   FrameKind,
@@ -36,6 +37,8 @@ import {
   randomAttempt,
   slowStep,
   receiveFrames,
+  SAME_SECRET,
+  whenOpen,
   WireError,
   failureText,
 } from '../../wire/index.ts';
@@ -69,9 +72,6 @@ export interface TcpEndpointOptions {
 }
 
 type Accepted = Extract<HelloResult, { type: 'accepted' }>;
-
-/** Part of Node.js's error message when the peer closes the connection during the TLS handshake. */
-const ENDED_EARLY = 'disconnected before secure TLS connection';
 
 /** Opens endpoints given as `host:port`. */
 export function tcpEndpoints(options: TcpEndpointOptions): OpenEndpoint {
@@ -131,7 +131,7 @@ class TcpEndpoint implements Channel {
     socket.on('error', () => undefined);
     socket.on('error', failed);
     socket.once('connect', () => this.#events.reached?.());
-    socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
+    whenOpen(socket, () => {
       socket.off('error', failed);
       this.#sendHello(socket, version);
     });
@@ -206,7 +206,8 @@ class TcpEndpoint implements Channel {
   #tlsHint(): string {
     const tls =
       this.#options.tls === undefined
-        ? 'uses TLS? Then give this client tls.ca or --tls-ca.'
+        ? 'uses TLS? This client has no secret or CA: give it HOLDFAST_SECRET or the option ' +
+          'secret, or else tls.ca or --tls-ca.'
         : 'does not use TLS?';
     const crowded = 'the node may have too many new clients at once, or no free file descriptors';
     return ` (is it a port that ${tls} If not, ${crowded})`;
@@ -217,7 +218,8 @@ class TcpEndpoint implements Channel {
     const reason = failureText(error);
     const untrusted = socket instanceof TLSSocket && socket.authorizationError;
     const check = "check the node's certificate and its chain against this client's CA";
-    if (untrusted)
+    if (reason.endsWith(SAME_SECRET)) this.#end(reason, 'wrong-certificate');
+    else if (untrusted)
       this.#end(`its certificate is not trusted: ${reason} (${check})`, 'wrong-certificate');
     else if (error.message.includes(ENDED_EARLY)) this.#end(reason + this.#tlsHint());
     else this.#end(reason);

@@ -99,7 +99,7 @@ export function checkForLog(
 function needsCertificates(): HoldfastError {
   const rule =
     'without certificates, anyone who reaches a replica can join the cluster and read all data';
-  const remedy = 'first deploy the replicas with tls.cert, tls.key and tls.ca';
+  const remedy = 'first deploy the replicas with a secret, or with tls.cert, tls.key and tls.ca';
   return new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
 }
 

@@ -1,7 +1,14 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { HoldfastError, messageOf, type GrowingTimeouts } from '../../base/index.ts';
-import { openSocket, parseAddress, slowStep, trustOf, whenTrustEnds } from '../../wire/index.ts';
+import {
+  openSocket,
+  parseAddress,
+  slowStep,
+  trustOf,
+  whenOpen,
+  whenTrustEnds,
+} from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import type { TlsOptions } from './options.ts';
 
@@ -18,8 +25,8 @@ export function dial(
 ): Socket {
   try {
     const socket = openSocket(parseAddress(address), tls, tls?.serverName, attempt) as TLSSocket;
-    if (tls === undefined) return socket.once('connect', connected);
-    return socket.once('secureConnect', () => {
+    if (tls === undefined) return whenOpen(socket, connected);
+    return whenOpen(socket, () => {
       whenTrustEnds(socket, trustOf(socket, tls), tls, (why) => socket.destroy(new Error(why)));
       connected();
     });

@@ -3,9 +3,11 @@ import { TLSSocket } from 'node:tls';
 import { Port, type ConnectionTracker, type TrackedConnection } from '../../connections/index.ts';
 import {
   certificateFault,
+  isOfSecret,
   mayBeHttp,
   readHello,
   rejectHello,
+  SAME_SECRET,
   UNKNOWN_HELLO,
   type WireError,
 } from '../../wire/index.ts';
@@ -34,6 +36,21 @@ const FIRST_BYTES_MS = 500;
 const BROWSER_REMEDY =
   'Install a client certificate in the browser, or open the page on the machine of the node, ' +
   'at an address that `serve --http http://127.0.0.1:PORT` opens.';
+
+/** Words a rejected certificate for its owner, for the log, and for a browser. */
+function rejectionTexts(
+  fault: string,
+  hasSecret: boolean,
+): Record<'reason' | 'logged' | 'remedy', string> {
+  if (hasSecret) {
+    const what = `${fault === 'is missing' ? 'no' : 'another'} secret: ${SAME_SECRET}`;
+    const remedy = 'For the live page, run `holdfast page`.';
+    return { reason: `you have ${what}`, logged: `it has ${what}`, remedy };
+  }
+  const rule = "this port requires one signed by the cluster's CA";
+  const logged = `TLS failed: its certificate ${fault}; ${rule}`;
+  return { reason: `your certificate ${fault}: ${rule}`, logged, remedy: BROWSER_REMEDY };
+}
 
 /**
  * Builds an HTTP 403 response for a browser, which cannot read a rejection in Holdfast's protocol.
@@ -114,12 +131,9 @@ export class Listener implements Acceptor {
 
   #rejectCertificate(connection: TrackedConnection, fault: string): void {
     const { socket, host } = connection;
-    const rule = "this port requires one signed by the cluster's CA";
-    const reason = `your certificate ${fault}: ${rule}`;
-    const page = `${reason}\n${BROWSER_REMEDY}\n`;
-    connection.reject(
-      `closed a connection from ${host}: TLS failed: its certificate ${fault}; ${rule}`,
-    );
+    const { reason, logged, remedy } = rejectionTexts(fault, isOfSecret(this.#options.tls));
+    const page = `${reason}\n${remedy}\n`;
+    connection.reject(`closed a connection from ${host}: ${logged}`);
     if (socket instanceof TLSSocket && socket.alpnProtocol === 'h2') {
       // `http` is set here: the port offers `h2` only if it has an HTTP handler.
       this.#options.http?.(socket, page);

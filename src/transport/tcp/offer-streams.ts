@@ -11,6 +11,7 @@ import {
   failureText,
   FIRST_FREE_KIND,
   isStaleAddress,
+  MAY_NEED_SECRET,
   offerHello,
   PROTOCOL_VERSION,
   randomAttempt,
@@ -222,7 +223,9 @@ class OutboundOffers {
       if (result.type === 'failed') {
         if (result.error.rule === 'handshake-timeout') handshakes.took(this.#address, timeoutMs);
         const isClosed = result.error.rule === 'closed';
-        return this.end(result.error.message, isClosed ? { isRejected: true, ...OTHER_TLS } : {});
+        const hint = isClosed && this.#options.tls === undefined ? MAY_NEED_SECRET : '';
+        const reason = result.error.message + hint;
+        return this.end(reason, isClosed ? { isRejected: true, ...OTHER_TLS } : {});
       }
       this.#state = 'open';
       result.decoder.maxFrameBytes = MAX_RESPONSE_BYTES;

@@ -5,6 +5,7 @@ import type { NodeId } from '../../raft/index.ts';
 import {
   FrameKind,
   FrameWriter,
+  MAY_NEED_SECRET,
   offerHello,
   otherVersion,
   PROTOCOL_VERSION,
@@ -291,7 +292,8 @@ export class OutboundStream {
       return;
     }
     if (result.type === 'failed') {
-      this.#retryLater(result.error.message);
+      const isPlain = result.error.rule === 'closed' && this.#options.tls === undefined;
+      this.#retryLater(result.error.message + (isPlain ? MAY_NEED_SECRET : ''));
       return;
     }
     if (result.type === 'refused') {

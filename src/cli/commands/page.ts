@@ -1,0 +1,42 @@
+/** The command page: the live page of a cluster with a secret, on this machine. */
+import { once } from 'node:events';
+import type { Command } from 'commander';
+import { clientTarget, numberOption, withClient } from '../context.ts';
+import { CHECK_NODES, rejected, usageError } from '../exit.ts';
+import { examples } from '../help.ts';
+import { printResult } from '../output.ts';
+
+export function addPageCommand(program: Command): void {
+  program
+    .command('page')
+    .description('serve the live page of a cluster with a secret on 127.0.0.1')
+    .option('--port <number>', 'port to listen on', '7480')
+    .addHelpText(
+      'after',
+      `
+The nodes must have HTTP turned on. Until you end the command, every user of this machine can use
+that port with your permissions.
+${examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')}`,
+    )
+    .action(async (flags: { readonly port: string }, command: Command) => {
+      const port = numberOption('--port', flags.port);
+      const { options, target } = await clientTarget(command);
+      if (target.tls === undefined) {
+        const other = "Without a secret, open a node's HTTP address in the browser";
+        throw usageError(`page needs HOLDFAST_SECRET or --secret-file. ${other}`);
+      }
+      const { gateways } = await import('../../embed/gateways.ts');
+      const { openPageProxy } = await gateways.http();
+      const server = await openPageProxy(port, target.tls, () => findMember(command));
+      const url = `http://127.0.0.1:${port}/`;
+      printResult(options.format, { url }, url);
+      await once(server, 'close');
+    });
+}
+
+async function findMember(command: Command): Promise<string> {
+  const statuses = await withClient(command, ({ client }) => client.status());
+  const member = statuses.find(({ status }) => status !== undefined && status.role !== 'spare');
+  if (member !== undefined) return member.endpoint;
+  throw rejected('connection-lost', `no member responds: ${CHECK_NODES}`);
+}

@@ -1,0 +1,130 @@
+/** `serve` and the other commands with a secret. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { freeAddresses, freePorts } from '../support/ports.ts';
+import { runCli, startCli, type RunningCli } from './run-cli.ts';
+
+const SECRET = 'the-secret-of-this-cluster-0123456789';
+const OTHER = SECRET.toUpperCase();
+const folder = mkdtempSync(join(tmpdir(), 'holdfast-'));
+const file = join(folder, 'secret');
+const NODE = ['--id', 'a', '--store', 'memory'];
+let at: string[] = [];
+let node: RunningCli;
+
+function startWith(variables: Record<string, string>, ...args: string[]): RunningCli {
+  Object.assign(process.env, variables);
+  const running = startCli(args);
+  for (const name of Object.keys(variables)) delete process.env[name];
+  return running;
+}
+
+async function holdfast(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runCli([...args, ...at, '--secret-file', file]);
+  assert.equal(code, 0, stderr);
+  return stdout;
+}
+
+before(async () => {
+  writeFileSync(file, `${SECRET}\r\n`);
+  const [listen = '', http = ''] = await freeAddresses(2);
+  at = ['--endpoints', listen, '--timeout', '20s'];
+  const flags = [...NODE, '--listen', listen, '--http', http, '--verbose'];
+  node = startWith({ HOLDFAST_SECRET: SECRET }, 'serve', ...flags);
+  await node.printed(/a serves/);
+  await holdfast('put', 'k', 'private');
+});
+
+after(async () => {
+  node.kill('SIGKILL');
+  await node.result;
+  rmSync(folder, { recursive: true });
+});
+
+const read = (variables: Record<string, string>, ...flags: string[]) =>
+  startWith(variables, 'get', 'k', ...at, ...flags).result;
+
+test('[SECRET-10] commands take the secret from a flag or a variable', async () => {
+  assert.equal((await read({ HOLDFAST_SECRET: SECRET })).stdout, 'private\n');
+  assert.equal((await read({ HOLDFAST_SECRET_FILE: file })).stdout, 'private\n');
+  assert.equal((await read({ HOLDFAST_SECRET: OTHER }, '--secret-file', file)).stdout, 'private\n');
+  const { code, stderr } = await read({ HOLDFAST_SECRET: OTHER });
+  assert.equal(code, 1);
+  assert.match(stderr, /another secret/);
+  assert.doesNotMatch(stderr, /--tls|tls\.|signed/);
+});
+
+const config = (variables: Record<string, string>, ...flags: string[]) =>
+  startWith(variables, 'config', ...NODE, '--listen', '192.0.2.1:7400', ...flags).result;
+
+test('[SECRET-8] [SECRET-10] `config --check` reads the secret and the waiver', async () => {
+  const cases: [Record<string, string>, string[], number, RegExp][] = [
+    [{}, [], 0, /^warning: .*beyond loopback/],
+    [{}, ['--insecure'], 0, /^$/],
+    [{ HOLDFAST_INSECURE: 'false' }, [], 2, /beyond loopback/],
+    [{ HOLDFAST_SECRET: SECRET }, [], 0, /^$/],
+    [{ HOLDFAST_SECRET_FILE: file }, [], 0, /^$/],
+    [{ HOLDFAST_SECRET: 'short' }, ['--secret-file', file], 0, /^$/],
+    [{ HOLDFAST_SECRET: 'short' }, [], 2, /at least 32/],
+    [{ HOLDFAST_SECRET: SECRET, HOLDFAST_SECRET_FILE: file }, [], 2, /unset one/],
+    [{ HOLDFAST_SECRETS: SECRET }, [], 2, /did you mean HOLDFAST_SECRET\?/],
+  ];
+  for (const [variables, flags, expected, text] of cases) {
+    const { code, stderr } = await config(variables, '--check', ...flags);
+    assert.match(stderr, text);
+    assert.equal(code, expected);
+  }
+});
+
+test('[SECRET-7] neither the settings nor a debug bundle with the log show the secret', async () => {
+  const { stdout } = await config({ HOLDFAST_SECRET: SECRET, HOLDFAST_INSECURE: 'false' });
+  assert.match(stdout, /^secret-file/m);
+  const path = join(folder, 'bundle.tar.gz');
+  await holdfast('debug', '--duration', '50ms', '-o', path);
+  const bundle = gunzipSync(readFileSync(path)).toString();
+  assert.match(bundle, /"hasSecret": ?true/);
+  assert.match(bundle, /a serves/);
+  assert.doesNotMatch(stdout + bundle, RegExp(`${SECRET}|PRIVATE KEY`, 'i'));
+});
+
+test('[SECRET-11] with authentication enabled, the secret still has all permissions', async () => {
+  const password = join(folder, 'password');
+  writeFileSync(password, 'a long password of ops', { mode: 0o600 });
+  await holdfast('user', 'add', 'ops', '--role', 'root', '--new-password-file', password);
+  const login = ['--user', 'ops', '--password-file', password];
+  await holdfast('auth', 'enable', '--yes', ...login);
+  await holdfast('put', 'other', 'v');
+  assert.match((await read({}, ...login, '--timeout', '2s')).stderr, /no secret/);
+});
+
+test('[SECRET-9] `page` serves the live page to this machine, and to no other site', async (t) => {
+  const [port] = await freePorts(1);
+  const page = startCli(['page', '--port', `${port}`, '--secret-file', file, ...at]);
+  t.after(() => page.kill('SIGKILL'));
+  const url = `http://127.0.0.1:${port}`;
+  await page.printed(RegExp(url));
+  assert.match(await (await fetch(url)).text(), /<html/);
+  assert.match(await (await fetch(`${url}/ui/key?key=k`)).text(), /private/);
+  const put = await fetch(`${url}/ui/key`, {
+    method: 'PUT',
+    headers: { origin: url, 'content-type': 'application/json' },
+    body: JSON.stringify({ key: 'edited', value: 'yes', modRevision: 0 }),
+  });
+  assert.equal(put.status, 200, await put.text());
+  assert.equal(await holdfast('get', 'edited'), 'yes\n');
+  const statusWith = (headers: Record<string, string>) =>
+    new Promise((resolve) => {
+      get(`${url}/ui/keys`, { headers }, (response) => resolve(response.resume().statusCode));
+    });
+  assert.equal(await statusWith({ host: `other.example:${port}` }), 421);
+  assert.equal(await statusWith({ origin: 'http://other.example' }), 403);
+  assert.equal(await statusWith({ 'x-forwarded-for': '192.0.2.1' }), 403);
+  node.kill('SIGKILL');
+  await node.result;
+  assert.equal(await statusWith({}), 502);
+});
