@@ -24,7 +24,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
     spec:
-      # Must exceed the sum of the `preStop` sleep and the time that the option `shutdown` may take: 29 s by default.
+      # Must exceed the sum of the `preStop` sleep and the time that the shutdown may take: 29 s by default.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -50,12 +50,19 @@ spec:
       containers:
         - name: app
           image: app
-          # Your program must pass these variables to Holdfast as options. The `holdfast` commands read them directly.
+          # `Holdfast.service` and the `holdfast` commands read these variables.
           env:
             - { name: HOLDFAST_DISCOVER, value: 'dns:app-replicas:7400' }
-            # Keeps the replicas of different services apart. A rolling deploy cannot change it: replicas that have run
-            # without a name have the name `holdfast`.
-            - { name: HOLDFAST_CLUSTER, value: app }
+            - name: HOLDFAST_SECRET
+              valueFrom:
+                secretKeyRef: { name: app-holdfast, key: secret }
+            - { name: HOLDFAST_DATA, value: /data/holdfast }
+            # The volume ends with its pod, so a survivor may recover a lost majority.
+            - { name: HOLDFAST_EPHEMERAL, value: 'true' }
+            # Serves probes and metrics, and no data.
+            - { name: HOLDFAST_HTTP, value: '[::]:7401' }
+            # The name that your program gives to `Holdfast.service`. `holdfast recover` needs it.
+            - { name: HOLDFAST_CLUSTER, value: shop }
             # Allows creating a new cluster. For important data, set a deadline shortly after the first deploy instead, such
             # as 2030-01-31T18:00Z.
             - { name: HOLDFAST_CREATE, value: 'true' }
@@ -64,15 +71,11 @@ spec:
             - name: HOLDFAST_ZONE
               valueFrom:
                 fieldRef: { fieldPath: spec.nodeName }
-            - { name: HOLDFAST_TLS_CA, value: /etc/holdfast-tls/ca.crt }
-            - { name: HOLDFAST_TLS_CERT, value: /etc/holdfast-tls/tls.crt }
-            - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast-tls/tls.key }
-            - { name: HOLDFAST_TLS_SERVER_NAME, value: app-replicas }
           ports:
             - { name: web, containerPort: 8080 }
             - { name: holdfast, containerPort: 7400 }
             - { name: probes, containerPort: 7401 }
-          # `/livez` responds while `Holdfast.start` is pending. Probing the web port would restart a replica that is still
+          # `/livez` responds while `node.start()` is pending. Probing the web port would restart a replica that is still
           # waiting for its data.
           startupProbe:
             httpGet: { path: /livez, port: probes }
@@ -83,10 +86,11 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # The program opens this port once `Holdfast.start` has resolved.
+          # If you probe your own port instead, it must fail until `node.start()` has resolved.
           readinessProbe:
-            tcpSocket: { port: web }
+            httpGet: { path: /readyz, port: probes }
             periodSeconds: 2
+            timeoutSeconds: 5
           lifecycle:
             # Gives load balancers time to stop sending requests. `sleep` requires Kubernetes 1.30.
             preStop:
@@ -101,10 +105,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
-            - { name: tls, mountPath: /etc/holdfast-tls, readOnly: true }
       volumes:
         # This volume survives a container restart, and is deleted with the pod.
         - name: data
           emptyDir: {}
-        - name: tls
-          secret: { secretName: app-replicas-tls }

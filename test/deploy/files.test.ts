@@ -105,9 +105,11 @@ test('[REPLICA-56] the Deployment finds pods that are not ready, and lets them h
   assert.notDeepEqual(service.selector, spec.selector.matchLabels);
   assert.ok(variables['HOLDFAST_CLUSTER']);
   assert.ok(2 * spec.minReadySeconds >= defaultSettings.voteDelayMs / 1000);
-  assert.deepEqual(objectsIn('certificate')[0].spec.dnsNames, [
-    variables['HOLDFAST_TLS_SERVER_NAME'],
-  ]);
+  const secret = env.find(({ name }: Variables) => name === 'HOLDFAST_SECRET');
+  const { name: object, key } = secret.valueFrom.secretKeyRef;
+  const page = readFileSync('docs/operators/how-to/deploy-replicas.md', 'utf8');
+  assert.ok(page.includes(`kubectl create secret generic ${object} --from-literal=${key}=`));
+  assert.ok(page.includes(`Holdfast.service('${variables['HOLDFAST_CLUSTER']}')`));
   assert.equal(spec.strategy.rollingUpdate.maxUnavailable, 0);
   const stopSeconds = 20 + defaultSettings.stopTimeoutMs! / 1000;
   assert.ok(terminationGracePeriodSeconds > lifecycle.preStop.sleep.seconds + stopSeconds);

@@ -6,7 +6,7 @@
  * - `--steps a,b`: only these
  * - `--scenarios a,b`: only these of the step `embedded`
  * - `--logs FOLDER`: an existing folder that receives the log of each scenario
- * - `--quick`: the short form for CI, without the step `secrets`, and with four scenarios
+ * - `--quick`: the short form for CI, without the step `secrets`, and with five scenarios
  * - `--programs FOLDER`: the programs of Kubernetes and etcd 3.4, instead of those from conda-forge
  */
 import assert from 'node:assert/strict';
@@ -38,7 +38,13 @@ const STEPS: Record<string, Step> = {
   secrets,
   embedded: (lab) => runScenarios(lab, scenarios, values.logs),
 };
-const QUICK_SCENARIOS = ['killed-pods', 'first-rollout', 'crash-10', 'failing-successor'];
+const QUICK_SCENARIOS = [
+  'killed-pods',
+  'first-rollout',
+  'crash-10',
+  'failing-successor',
+  'new-secret',
+];
 const BAD_LINE = /.*(Cache consistency check failed|Observed a panic).*/;
 const SHOWN_LINES = 25;
 

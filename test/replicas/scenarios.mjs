@@ -3,10 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { inPackage } from '../../dist/test/docs/compile.js';
 import { freeAddresses } from '../../dist/test/support/ports.js';
-import { shared } from './common.mjs';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
@@ -17,7 +15,6 @@ import { untilVoters } from './pods.mjs';
 const MAX_SCENARIO_MS = 480_000;
 
 const times = (count, make) => Promise.all(Array.from({ length: count }, make));
-const fixture = (name) => fileURLToPath(new URL(`../transport/fixtures/${name}`, import.meta.url));
 const freePort = async () => (await freeAddresses(1))[0].split(':')[1];
 
 /** Each old process drains a stream that never ends, and has to hand over meanwhile. */
@@ -46,27 +43,22 @@ async function deleteWhileStarting(scenario, isLong) {
   const dns = await startDns(() => hosts.slice(0, listed));
   scenario.defer(() => dns.close());
   const discover = `dns://${dns.address}/app.test:7400`;
-  const variables = {
-    HOLDFAST_CLUSTER: 'app',
-    HOLDFAST_DISCOVER: discover,
-    HOLDFAST_CREATE: 'true',
-    HOLDFAST_ZONE: 'x',
-    HOLDFAST_TLS_CA: fixture('cluster-ca.pem'),
-    HOLDFAST_TLS_CERT: fixture('cluster.pem'),
-    HOLDFAST_TLS_KEY: fixture('cluster.key'),
-    HOLDFAST_TLS_SERVER_NAME: shared.serverName,
-  };
+  const secret = 's'.repeat(32);
   let count = 0;
   const startPod = async (probe) => {
     const name = `pod-${count++}`;
     const port = await freePort();
-    const program = listing('docs/operators/how-to/deploy-replicas.md', "setting('DISCOVER')", {
-      '/data/holdfast': join(scenario.directory, name),
-      '[::]:7401': `127.0.0.1:${port}`,
+    const program = listing('docs/operators/how-to/deploy-replicas.md', 'Holdfast.service', {
       8080: "0, '127.0.0.1'",
     });
     scenario.write(`${name}.mjs`, program);
-    const pod = scenario.start([`${name}.mjs`], variables);
+    const pod = scenario.start([`${name}.mjs`], {
+      HOLDFAST_DISCOVER: discover,
+      HOLDFAST_SECRET: secret,
+      HOLDFAST_DATA: join(scenario.directory, name),
+      HOLDFAST_EPHEMERAL: 'true',
+      HOLDFAST_HTTP: `127.0.0.1:${port}`,
+    });
     await until(
       `${name} passes ${probe}`,
       async () => (await request(port, probe))?.status === 200,
@@ -74,7 +66,7 @@ async function deleteWhileStarting(scenario, isLong) {
     return { ...pod, port };
   };
   await startPod('/readyz');
-  const check = await scenario.writeSteadily({ discover, tls: shared });
+  const check = await scenario.writeSteadily({ discover, secret });
 
   // Discovery does not list the first pair, which therefore waits on a machine of any speed.
   await times(2, async () => {

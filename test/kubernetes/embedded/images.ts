@@ -6,7 +6,7 @@ const PAGE = new URL('../../../../docs/operators/how-to/deploy-replicas.md', imp
 const LISTING = /```js\n([^]*?)```/.exec(readFileSync(PAGE, 'utf8'))![1]!;
 const SERVES = 'const server = ';
 assert.ok(
-  LISTING.includes('Holdfast.start') && LISTING.includes(SERVES),
+  LISTING.includes('Holdfast.service') && LISTING.includes(SERVES),
   'the listing has changed',
 );
 

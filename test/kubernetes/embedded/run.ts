@@ -7,25 +7,11 @@ import { SCENARIOS } from './scenarios.ts';
 import { Service } from './service.ts';
 
 const SHOWN_LINES = 150;
-const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-/** Lets the apiserver accept `certificate.yaml`. */
-const CERTIFICATES = {
-  metadata: { name: 'certificates.cert-manager.io' },
-  spec: {
-    group: 'cert-manager.io',
-    scope: 'Namespaced',
-    names: { plural: 'certificates', kind: 'Certificate' },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }],
-  },
-};
 
 async function startPlane(lab: Lab): Promise<void> {
   // The other steps leave Pods and a node that no kubelet runs.
   await (await lab.newNodes(1)).start();
   await lab.running();
-  const { api } = lab.plane;
-  await api.call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', CERTIFICATES);
-  await until('certificates', () => api.get('/apis/cert-manager.io/v1/certificates'));
 }
 
 /** Resolves to whether the scenario has passed. */

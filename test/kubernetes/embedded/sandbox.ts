@@ -23,20 +23,15 @@ export interface SandboxPlan {
   readonly program: string;
 }
 
-async function writeVolumes(api: Api, { pod, folder }: SandboxPlan): Promise<void> {
-  for (const { name, secret, emptyDir } of pod.spec.volumes ?? []) {
-    assert.ok(secret ?? emptyDir, `the volume ${name} must be a secret or an emptyDir`);
-    mkdirSync(join(folder, name));
-    if (secret === undefined) continue;
-    const path = `/api/v1/namespaces/${pod.metadata.namespace}/secrets/${secret.secretName}`;
-    for (const [file, content] of Object.entries((await api.get(path)).data!)) {
-      writeFileSync(join(folder, name, file), Buffer.from(content, 'base64'));
-    }
-  }
-}
+type Variable = NonNullable<Container['env']>[number];
 
-function valueOf(variable: NonNullable<Container['env']>[number], plan: SandboxPlan): string {
+async function valueOf(variable: Variable, api: Api, plan: SandboxPlan): Promise<string> {
   if (variable.valueFrom === undefined) return variable.value ?? '';
+  const { secretKeyRef: secret } = variable.valueFrom;
+  if (secret !== undefined) {
+    const path = `/api/v1/namespaces/${plan.pod.metadata.namespace}/secrets/${secret.name}`;
+    return Buffer.from((await api.get(path)).data![secret.key]!, 'base64').toString();
+  }
   const fields: Record<string, string | undefined> = {
     'metadata.name': plan.pod.metadata.name,
     'metadata.namespace': plan.pod.metadata.namespace,
@@ -47,20 +42,24 @@ function valueOf(variable: NonNullable<Container['env']>[number], plan: SandboxP
   return value ?? assert.fail(`the source of the variable ${variable.name} is not supported`);
 }
 
-/** Mounting needs privileges. Instead, paths in variables and in the program are rewritten. */
+/** Mounting needs privileges. Instead, paths in variables are rewritten. */
 export async function prepareSandbox(api: Api, plan: SandboxPlan): Promise<Sandbox> {
   const { pod, folder, network, program } = plan;
   const [{ env: variables = [], volumeMounts = [] }] = pod.spec.containers;
   mkdirSync(folder, { recursive: true });
-  await writeVolumes(api, plan);
+  for (const { name, emptyDir } of pod.spec.volumes ?? []) {
+    assert.ok(emptyDir, `the volume ${name} must be an emptyDir`);
+    mkdirSync(join(folder, name));
+  }
   const mounted = (path: string): string => {
     const mount = volumeMounts.find(({ mountPath }) => `${path}/`.startsWith(`${mountPath}/`));
     return mount ? join(folder, mount.name, path.slice(mount.mountPath.length)) : path;
   };
   const script = join(folder, 'main.mjs');
-  writeFileSync(script, program.replaceAll(/(?<=')\/[^']*(?=')/g, mounted));
+  writeFileSync(script, program);
+  const pairs = variables.map(async (one) => [one.name, mounted(await valueOf(one, api, plan))]);
   const env = {
-    ...Object.fromEntries(variables.map((one) => [one.name, mounted(valueOf(one, plan))])),
+    ...Object.fromEntries(await Promise.all(pairs)),
     HOSTNAME: network.hostname,
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
     POD_NETWORK: JSON.stringify(network),

@@ -1,6 +1,7 @@
 /** What happens to every team's Deployment. Each scenario must heal without a person. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '../../../src/client/index.ts';
 import { until } from '../waits.ts';
 import type { PodWorker } from './pod-worker.ts';
 import { manifest, type Service } from './service.ts';
@@ -78,6 +79,22 @@ async function deploy(service: Service): Promise<string> {
   await establish(service);
   await service.release('1.0.1');
   return undisturbed(service, 'app:1.0.1');
+}
+
+/** To save time, each of the three deploys replaces three Pods at once. */
+async function newSecret(service: Service): Promise<string> {
+  const { firstSecret: old, discover } = service;
+  const next = old.toUpperCase();
+  await service.apply();
+  const spec = { replicas: 3, minReadySeconds: 0, strategy: { rollingUpdate: { maxSurge: 3 } } };
+  await service.kubectl('patch', 'deployment/app', '-p', JSON.stringify({ spec }));
+  await service.rolledOut();
+  for (const secret of [`${old},${next}`, `${next},${old}`, next])
+    await service.deploySecret(secret);
+  await assert.rejects(connect({ discover, secret: old }), /another secret/);
+  const page = await fetch(`http://${service.pods[0]!.address}:7401/ui/keys`);
+  assert.equal(page.status, 404, 'the port of the probes serves data');
+  return undisturbed(service);
 }
 
 /** The team rolls back after four crashes. */
@@ -172,5 +189,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   scaling,
   'crash-10': (service) => crashingRelease(service, 10),
   'failing-successor': failingSuccessor,
+  'new-secret': newSecret,
   'crash-1': (service) => crashingRelease(service, 1),
 };

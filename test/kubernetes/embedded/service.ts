@@ -1,9 +1,9 @@
 /** The service of `deploy/kubernetes-embedded` in a namespace of its own, as its team sees it. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { certify } from '../../embed/support/certificates.ts';
 import type { Api } from '../api.ts';
 import type { Lab } from '../lab.ts';
 import { until } from '../waits.ts';
@@ -12,6 +12,7 @@ import type { PodWorker } from './pod-worker.ts';
 import { Writer } from './writer.ts';
 
 const MANIFESTS = join(ROOT, 'deploy/kubernetes-embedded');
+const SECRET = 'app-holdfast';
 
 /** A row of `holdfast status -w json`. */
 export interface StatusRow {
@@ -30,37 +31,14 @@ interface Deployment {
   readonly status: Readonly<Record<string, number | undefined>>;
 }
 
-interface Certificate {
-  readonly secretName: string;
-  readonly dnsNames: readonly string[];
-  readonly usages: readonly string[];
-}
-
 export function manifest(name: string): { readonly spec: unknown } {
   return parse(readFileSync(join(MANIFESTS, `${name}.yaml`), 'utf8')) as { spec: unknown };
-}
-
-/** Does what cert-manager does for `certificate.yaml`. Resolves to a client's TLS options. */
-async function issueCertificate(api: Api, namespace: string) {
-  const { secretName, dnsNames, usages } = manifest('certificate').spec as Certificate;
-  const by = await certify('issuer');
-  const { cert, key } = await certify('replicas', {
-    by,
-    alternativeNames: dnsNames.map((name) => `DNS:${name}`).join(),
-    extensions: `extendedKeyUsage = ${usages.join().replaceAll(' auth', 'Auth')}`,
-  });
-  await api.call('POST', `/api/v1/namespaces/${namespace}/secrets`, {
-    metadata: { name: secretName },
-    type: 'kubernetes.io/tls',
-    stringData: { 'ca.crt': by.cert, 'tls.crt': cert, 'tls.key': key },
-  });
-  const client = await certify('client', { by });
-  return { ca: by.cert, cert: client.cert, key: client.key, serverName: dnsNames[0]! };
 }
 
 export class Service {
   /** The output of the Pods, the kubelet's events, and the commands. */
   readonly log: string[] = [];
+  readonly firstSecret: string = randomBytes(32).toString('hex');
   readonly namespace: string;
   readonly api: Api;
   readonly #lab: Lab;
@@ -107,12 +85,22 @@ export class Service {
 
   /** Applies the manifests as they are, and starts to write once a replica serves. */
   async apply(): Promise<void> {
-    const tls = await issueCertificate(this.api, this.namespace);
+    const secret = this.firstSecret;
+    await this.kubectl('create', 'secret', 'generic', SECRET, `--from-literal=secret=${secret}`);
     await this.kubectl('apply', '-k', MANIFESTS);
-    const { dns } = this.#kubelet;
-    const discover = (): string[] =>
-      dns.addressesOf('app-replicas', this.namespace).map((host) => `${host}:7400`);
-    this.#writer = await Writer.start({ discover, tls }, (line) => this.note('client', line));
+    const { discover } = this;
+    this.#writer = await Writer.start({ discover, secret }, (line) => this.note('client', line));
+  }
+
+  readonly discover = (): string[] =>
+    this.#kubelet.dns.addressesOf('app-replicas', this.namespace).map((host) => `${host}:7400`);
+
+  /** Gives all Pods, and then the writer, this value of the secret. */
+  async deploySecret(secret: string): Promise<void> {
+    await this.kubectl('patch', 'secret', SECRET, '-p', JSON.stringify({ stringData: { secret } }));
+    await this.kubectl('rollout', 'restart', 'deployment/app');
+    await this.rolledOut();
+    await this.writer.reconnect({ discover: this.discover, secret });
   }
 
   async release(tag: string): Promise<void> {

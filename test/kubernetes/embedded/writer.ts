@@ -18,7 +18,7 @@ export class Writer {
   readonly acknowledged: Write[] = [];
   /** The writes that have failed since the first one succeeded. */
   failures = 0;
-  readonly #client: HoldfastClient;
+  #client: HoldfastClient;
   readonly #loop: Promise<void>;
   #isOver = false;
 
@@ -43,6 +43,13 @@ export class Writer {
   async progress(): Promise<void> {
     const goal = this.acknowledged.length + 5;
     await until('further writes', () => this.acknowledged.length >= goal);
+  }
+
+  /** Goes on with a new client. The old one finishes its write first. */
+  async reconnect(options: DiscoverOptions): Promise<void> {
+    await using _old = this.#client;
+    this.#client = await connect({ ...options, requestTimeout: TIMEOUT });
+    await this.progress();
   }
 
   /** Resolves to the acknowledged writes that the cluster lacks. */
