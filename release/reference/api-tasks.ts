@@ -41,7 +41,7 @@ const TASKS: Readonly<Record<string, RegExp>> = {
   'Handle errors': /base\/error/,
   'Write a state machine': /^src\/.*(machine|timer-record|leader-side)/,
   'Manage users and permissions': /api\/access|rights-types/,
-  'Set limits and certificates': /limits|runtime\/settings|server-options|renewable-tls/,
+  'Set limits and certificates': /limits|runtime\/settings|server-options|renewable-tls|exposure/,
   Monitor: /^src\/(metrics|node|protocol\/requests|client\/link|base\/log-level)/,
   'Back up and restore': /^src\/.*(backup|restore)/,
   'Compare the states of nodes': /api\/(verify|hash-trees)|tree-types|state-entries/,

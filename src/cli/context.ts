@@ -14,7 +14,6 @@ import { errorWithFileNames, readTlsFiles, withFileNames, type TlsFlags } from '
 export { durationOption, numberOption, ttlOption } from './option-values.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
-const SECRET_FILE = 'HOLDFAST_SECRET_FILE';
 
 export interface GlobalOptions {
   /**
@@ -131,7 +130,10 @@ async function clientTls(flags: GlobalFlags): Promise<ConnectOptions['tls']> {
     await import('../protocol/index.ts');
   const secret =
     flags.secretFile === undefined
-      ? secretFromVariables({ ...process.env, [SECRET_FILE]: pathInVariable(SECRET_FILE) })
+      ? secretFromVariables({
+          HOLDFAST_SECRET: process.env['HOLDFAST_SECRET'],
+          HOLDFAST_SECRET_FILE: pathInVariable('HOLDFAST_SECRET_FILE'),
+        })
       : secretInFile(flags.secretFile, '--secret-file');
   if (secret !== undefined) return secretTls({ secret, tls });
   try {

@@ -47,7 +47,7 @@ export function exposureCheck(
         ? `Set HOLDFAST_SECRET, or the option secret, for all nodes and clients: ${MAKE_SECRET}`
         : 'Add tls.ca, or replace tls by a secret (HOLDFAST_SECRET)';
     const text =
-      `${open} is beyond loopback, and there is no secret or CA: anyone who reaches this node ` +
+      `${open} may be reachable beyond loopback, without a secret or CA: anyone who reaches it ` +
       `can act as a member, and read and change all data. ${close}. To accept the risk, set ` +
       'HOLDFAST_INSECURE=true, or the option insecure';
     if (insecure === false) throw new HoldfastError('invalid-argument', text);

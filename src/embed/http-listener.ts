@@ -1,5 +1,5 @@
 /** Opens the HTTP servers that a node's options ask for. */
-import type { ConnectionTracker } from '../connections/index.ts';
+import type { ConnectionTracker, OpenPort } from '../connections/index.ts';
 import { hostOf, type HostAndPort } from '../wire/index.ts';
 import type {
   HttpApiOptions,
@@ -69,13 +69,7 @@ export async function openHttpListener(
   const names = hostsOf([listen, advertise]);
   for (const host of hostsOf([listen || advertise])) await awaitOwnName(host, options.signal, log);
   const connections = trackConnections(log, limits, options.settings);
-  const isJoining = Object.keys(options.peers).length === 0;
-  const own = { advertise: options.peers[options.id] ?? advertise, isJoining };
-  const peers = async (): Promise<string[]> =>
-    Object.values({ ...options.peers, ...options.routes });
-  // A replica may not know its address yet.
-  connections.onPortOpen = (opened) =>
-    own.advertise && listenAtOwnAddress(opened, { ...own, listen: opened.address }, peers, log);
+  connections.onPortOpen = (opened) => addOwnAddresses(opened, options, log);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();
@@ -128,6 +122,15 @@ export async function openHttpListener(
       connections.flushLog();
     },
   };
+}
+
+function addOwnAddresses(port: OpenPort, options: ListenerOptions, log: NodeLogger['write']): void {
+  const { id, peers, routes } = options;
+  const advertise = peers[id] ?? options.advertise ?? options.listen;
+  // A replica may not know its address yet.
+  if (advertise === '') return;
+  const own = { listen: port.address, advertise, isJoining: Object.keys(peers).length === 0 };
+  listenAtOwnAddress(port, own, async () => Object.values({ ...peers, ...routes }), log);
 }
 
 function hostsOf(addresses: readonly string[]): string[] {

@@ -81,7 +81,7 @@ test('[SECRET-8] [SECRET-10] `config --check` reads the secret and the waiver', 
   }
 });
 
-test('[SECRET-7] neither the settings nor a debug bundle with the log show the secret', async () => {
+test('[SECRET-7] no settings, log or debug bundle show the secret', async () => {
   const { stdout } = await config({ HOLDFAST_SECRET: SECRET, HOLDFAST_INSECURE: 'false' });
   assert.match(stdout, /^secret-file/m);
   const path = join(folder, 'bundle.tar.gz');

@@ -88,7 +88,7 @@ const MISMATCHES = [
   ['a secret that the cluster lacks', undefined, NEW, /no secret/],
 ] as const;
 
-void describe('strangers', { concurrency: 8 }, () => {
+void describe('outsiders', { concurrency: 8 }, () => {
   for (const [name, ours, secret, reason] of MISMATCHES) {
     test(`[SECRET-4] a client with ${name}`, async () => {
       const { log, shows } = recorder();
@@ -118,12 +118,12 @@ void describe('strangers', { concurrency: 8 }, () => {
 
     test(`[SECRET-5] a replica with ${name} waits, and bootstraps nothing`, async () => {
       await using service = new Service();
-      const [member, stranger] = [recorder(), recorder()];
+      const [member, outsider] = [recorder(), recorder()];
       const node = await service.start({ secret: ours, log: member.log });
-      service.start({ secret, log: stranger.log }).catch(() => undefined);
+      service.start({ secret, log: outsider.log }).catch(() => undefined);
       // A closed port would allow a bootstrap after 13 s.
       await sleep(16_000);
-      await stranger.shows(RegExp(`^warn not ready.*${reason.source}.*OLD,NEW.*roll it back`));
+      await outsider.shows(RegExp(`^warn not ready.*${reason.source}.*OLD,NEW.*roll it back`));
       await member.shows(reason);
       assert.deepEqual([service.running.size, node.members().length], [1, 1]);
       await node.registry.put('k', 'v', SLOW);
@@ -190,14 +190,14 @@ test('[SECRET-8] an open port fails the start before it is opened, or warns once
     const start = (insecure?: boolean) =>
       Holdfast.start({ ...options, insecure, log, store: new MemoryLogStore() });
     await assert.rejects(start(false), { code: 'invalid-argument', message: rule });
-    await using _node = await start();
+    await using _ = await start();
     assert.equal(all(rule).length, 1);
     // The port is taken now, which a start would notice if it tried to listen.
     if ('listen' in options) await assert.rejects(start(false), rule);
   }
 });
 
-test('[SECRET-9] an own HTTP port has probes without TLS, and the page only on loopback', async () => {
+test('[SECRET-9] an own HTTP port has plain probes, and the page only on loopback', async () => {
   for (const [host, page] of Object.entries({ [FAR]: 404, '127.0.0.1': 200 })) {
     const [port] = await freePorts(1);
     const http = { listen: `${host}:${port}` };

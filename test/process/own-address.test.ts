@@ -96,6 +96,7 @@ async function waitingNode(host: string, other: string, kind: (a: string, b: str
   const starting = Holdfast.start({
     ...(kind(`${host}:${port}`, `${other}:${await freePort()}`) as { id: string }),
     store: new MemoryLogStore(),
+    insecure: true,
     signal: abort.signal,
     log: (level, line) => void (level === 'warn' && /loopback/.test(line) && warnings.push(line)),
   }).then((node) => node.stop());

@@ -60,7 +60,12 @@ test('no code is thrown that errors.md says is never returned', () => {
 });
 
 const OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  'Node options': ['StartOptions', 'RegistryNodeOptions', 'StateMachineNodeOptions'],
+  'Node options': [
+    'SecretOptions',
+    'StartOptions',
+    'RegistryNodeOptions',
+    'StateMachineNodeOptions',
+  ],
   'Options of replicas': ['DiscoveryOptions'],
   'Settings of a node': ['NodeSettings'],
   'Limits of the cluster': ['RegistryLimits'],

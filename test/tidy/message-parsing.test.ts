@@ -19,6 +19,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
   'src/cli/config/start-options.ts': "adds where the operator's own settings come from",
   'src/cli/exit.ts': 'prints advice only once',
   'src/client/link/tcp-endpoint.ts': 'adds a hint to a fixed text of Node.js',
+  'src/wire/open-socket.ts': 'rewords the same text',
   'src/machine/hosted-machine.ts': "adds a hint to JavaScript's errors about frozen objects",
   'src/connections/port.ts': 'adds a hint to a fixed text of OpenSSL',
 };

@@ -79,6 +79,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/wire/failure-text.ts': 'dateNow',
     'src/wire/host-lookup.ts': 'systemTimers',
     'src/wire/join-token.ts': 'dateNow',
+    'src/wire/secret-certificates.ts': 'randomBytes randomBytes',
     'src/wire/secure-context.ts': 'dateNow',
   },
   'it only yields to the event loop, whose immediates run in a fixed order': {

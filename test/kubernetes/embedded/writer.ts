@@ -47,7 +47,7 @@ export class Writer {
 
   /** Goes on with a new client. The old one finishes its write first. */
   async reconnect(options: DiscoverOptions): Promise<void> {
-    await using _old = this.#client;
+    await using _ = this.#client;
     this.#client = await connect({ ...options, requestTimeout: TIMEOUT });
     await this.progress();
   }
