@@ -234,6 +234,14 @@ test('[SM-223] the state takes `operate` beside the permission to read a machine
   });
 });
 
+function withoutSnapshots() {
+  const store = new MemoryLogStore();
+  const save = store.saveSnapshot.bind(store);
+  store.saveSnapshot = (meta, chunks) =>
+    meta.index > 1 ? Promise.reject(new Error('no space')) : save(meta, chunks);
+  return store;
+}
+
 /** Each node has other rules. */
 const ownOf = (id: string) =>
   defineStateMachine({
@@ -246,6 +254,8 @@ const ownOf = (id: string) =>
 test('[SM-224] a diverged machine is named, shows its state, and can be accepted', async () => {
   await using cluster = await startCluster((id) => ({
     machines: { own: ownOf(id) },
+    // Without a snapshot of the leader, the follower cannot repair itself during the test.
+    store: withoutSnapshots(),
     log: () => undefined,
   }));
   const leader = await cluster.leader();
