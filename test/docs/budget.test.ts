@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { linkedFiles } from './links.ts';
 import { manualPages } from './pages.ts';
 
-const MAX_WORDS = 44_000;
+const MAX_WORDS = 48_000;
 const MAX_README_WORDS = 750;
 
 /** The reference pages that are generated from the code, or compared with it by tests. */

@@ -48,7 +48,7 @@ const mailer = (isEdited = false) =>
   defineStateMachine<object, string, void, undefined, undefined, string>({
     name: 'mailer',
     state: () => ({}),
-    apply: isEdited ? () => undefined : (_, mail, { effect }) => void effect(mail),
+    apply: isEdited ? () => undefined : (_, mail, { effect }) => effect(mail),
   });
 
 test('[SERVICE-1] a name has one service, which declaring does not start', async (t) => {
@@ -193,7 +193,7 @@ test('[SERVICE-5] production needs a chosen place, and a closed port', async (t)
   await assert.rejects(serviceIn(t, open).node.start(), /HOLDFAST_SECRET/);
 });
 
-test('[SERVICE-6] [SERVICE-8] a build, a test and a forgotten start end by themselves', async () => {
+test('[SERVICE-6] [SERVICE-8] a build, a test and a forgotten start all exit', async () => {
   const { stdout, stderr, hasFiles } = await run(`
     Holdfast.service('forgotten').jobs.cron('report', '* * * * *', () => {});
     await testService().registry.acquire('lock');

@@ -74,9 +74,10 @@ function processHost(name: string, options: ServiceOptions, log: NodeLogger): Se
       return backend;
     },
     async supervise({ stop }, start) {
-      if (shutdown === undefined) return void (await start());
+      if (shutdown === undefined) return await start();
       started = await startWithShutdown(new Participant(shutdown, stop, log), start);
       for (const drain of drains.splice(0)) addDrain(started, drain);
+      return started;
     },
     addDrain(drain) {
       if (started === undefined) drains.push(drain);

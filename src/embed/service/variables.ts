@@ -24,7 +24,7 @@ const READERS = {
   ephemeral: [parseSwitch, 'true or false'],
   manualRecovery: [parseSwitch, 'true or false'],
   holdLevel: [parseSwitch, 'true or false'],
-  logLevel: [(text) => LOG_LEVELS.find((level) => level === text), 'debug, info, warn or error'],
+  logLevel: [(text) => LOG_LEVELS.find((one) => one === text), 'debug, info, warn or error'],
   http: [(text) => parseSwitch(text) ?? httpAt(text)],
 } satisfies {
   [Name in keyof ServiceOptions]: [(text: string) => ServiceOptions[Name], string?];
