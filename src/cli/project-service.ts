@@ -13,7 +13,7 @@ import { pathInVariable } from './paths.ts';
 export function projectService(isRequired: boolean): (() => string[]) | undefined {
   const given = pathInVariable('HOLDFAST_DATA');
   const root = given || projectData();
-  const inProject = given || !existsSync(join(root, '.gitignore')) ? [] : readdirSync(root);
+  const inProject = given ? [] : namesIn(root);
   const all = [root, ...inProject.map((name) => join(root, name))].filter((data) =>
     existsSync(holderFolder(data)),
   );
@@ -26,6 +26,14 @@ export function projectService(isRequired: boolean): (() => string[]) | undefine
   if (isRequired) throw new HoldfastError('connection-lost', text);
   if (all.length > 0) process.stderr.write(`holdfast: ${text}. Trying the default --endpoints\n`);
   return undefined;
+}
+
+function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
 }
 
 function addressesIn(data: string): string[] {

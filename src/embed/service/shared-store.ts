@@ -3,15 +3,19 @@
  * clients of that node. Nothing polls: a process tries the lock whenever its link needs a
  * connection, and the end of the holder closes all connections.
  */
-import { backoffMs, HoldfastError, messageOf, type LogLevel } from '../../base/index.ts';
+import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf } from '../../base/index.ts';
+import type { LogLevel } from '../../base/index.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
 import { rejectionCode, type EndpointEvents } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
 import type { Channel } from '../../protocol/index.ts';
 import { onAbort } from '../../system/index.ts';
+import type { StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, HostedNode, OpenBackend } from './backend.ts';
 import type { Holder } from './holder-file.ts';
+
+export type StoreNode = HostedNode & Pick<StartedRegistry, 'raiseLevel'>;
 
 export interface StoreLock {
   /** Tells the other processes where the node listens. */
@@ -31,7 +35,7 @@ export interface SharedStoreHost {
   /** Resolves to undefined if another process has the lock. */
   readonly lock: () => Promise<StoreLock | undefined>;
   /** Resolves when the node takes calls. */
-  readonly startNode: (signal: AbortSignal) => Promise<HostedNode>;
+  readonly startNode: (signal: AbortSignal) => Promise<StoreNode>;
   readonly holder: () => Holder | undefined;
   /** Connects to the holder, if the node at its address belongs to its cluster. */
   readonly dial: (holder: Holder, events: EndpointEvents) => Channel;
@@ -82,7 +86,8 @@ class SharedStore implements OpenBackend {
   #failures = 0;
   /** Undefined until the first connection. */
   #clusterId: string | undefined;
-  #cancelWarning: (() => void) | undefined;
+  /** The holder that this process waits for. It has no `pid` while it opens the store. */
+  #awaited: { readonly pid: number | undefined; readonly cancel: () => void } | undefined;
 
   constructor(host: SharedStoreHost, events: BackendEvents) {
     this.#host = host;
@@ -116,7 +121,7 @@ class SharedStore implements OpenBackend {
   readonly leave = async (): Promise<void> => {
     this.link.close();
     this.#leaving.abort();
-    this.#cancelWarning?.();
+    this.#endWatch();
     if (this.#role.type === 'holder') await this.#role.over;
   };
 
@@ -141,11 +146,14 @@ class SharedStore implements OpenBackend {
     const { signal } = this.#leaving;
     const lock = await this.#host.lock();
     if (lock === undefined) return;
-    let node: HostedNode | undefined;
+    this.#endWatch();
+    let node: StoreNode | undefined;
     const ignoreAbort = onAbort(signal, () => void node?.stop());
     try {
       node = await this.#host.startNode(signal);
       if (signal.aborted) return;
+      // If the store's first holder ended before it led, jobs would wait for `levelDelayMs`.
+      if (node.status().level?.level === FIRST_LEVEL) await node.raiseLevel({ timeout: '1m' });
       lock.publish(node);
       this.#events.hosts(node);
       onServing();
@@ -169,10 +177,11 @@ class SharedStore implements OpenBackend {
   }
 
   #dial(events: EndpointEvents): Channel | undefined {
-    const { environment, name, path } = this.#host;
+    const { name, path } = this.#host;
     const holder = this.#host.holder();
     if (holder === undefined) {
       const why = this.#role.type === 'client' ? this.#role.why : undefined;
+      if (why === undefined) this.#watch(holder);
       events.closed(why ?? 'another process is opening this store');
     } else if (holder.name !== name) {
       const text = `${path} has the data of the service ${holder.name}: give each its own \`data\``;
@@ -181,13 +190,12 @@ class SharedStore implements OpenBackend {
       const text = `${path} was deleted or replaced while this process used it: restart the process`;
       this.#fail(new HoldfastError('data-directory', text));
     } else {
-      this.#cancelWarning ??= environment.setTimer(STALLED_MS, () => this.#warnOf(holder));
+      this.#watch(holder);
       return this.#host.dial(holder, {
         ...events,
         opened: (...node) => {
           this.#clusterId = holder.clusterId;
-          this.#cancelWarning?.();
-          this.#cancelWarning = undefined;
+          this.#endWatch();
           events.opened(...node);
         },
         // Any node may have taken the port of a holder that was killed.
@@ -201,9 +209,24 @@ class SharedStore implements OpenBackend {
     return undefined;
   }
 
-  #warnOf({ pid, host, address }: Holder): void {
-    if (this.#host.holder()?.address !== address) return;
-    const fact = `process ${pid} on ${host} holds ${this.#host.path}, and does not respond`;
+  /** Warns once of each other process that keeps this one waiting. */
+  #watch(holder: Holder | undefined): void {
+    if (this.#role.type === 'holder' || (this.#awaited && this.#awaited.pid === holder?.pid))
+      return;
+    this.#endWatch();
+    const cancel = this.#host.environment.setTimer(STALLED_MS, () => this.#warnOf(holder));
+    this.#awaited = { pid: holder?.pid, cancel };
+  }
+
+  #endWatch(): void {
+    this.#awaited?.cancel();
+    this.#awaited = undefined;
+  }
+
+  #warnOf(holder: Holder | undefined): void {
+    const fact = holder
+      ? `process ${holder.pid} on ${holder.host} holds ${this.#host.path}, and does not respond`
+      : `another process is still opening ${this.#host.path}`;
     const causes = 'Is it blocked, or paused at a breakpoint? Containers cannot share a store';
     this.#host.log('warn', `${fact}, so locks and jobs wait. ${causes}: run them as replicas`);
   }
