@@ -155,6 +155,7 @@ const LONG = [
   'test/jepsen-lite/simulation-machines.test.ts',
   'test/jepsen-lite/simulation-memory.test.ts',
   'test/jepsen-lite/simulation-neighbour.test.ts',
+  'test/jepsen-lite/simulation-one-machine.test.ts',
   'test/jepsen-lite/simulation-operator.test.ts',
   'test/jepsen-lite/simulation-promises.test.ts',
   'test/jepsen-lite/simulation-replicas.test.ts',
@@ -189,6 +190,7 @@ const LONG = [
   'test/process/skip-runbook.test.ts',
   'test/process/typed-settings.test.ts',
   'test/runner/ci-script.test.ts',
+  'test/service/one-machine.test.ts',
 ];
 /**
  * The slowest tests of the test tools themselves: the fault kit and the conformance suite.

@@ -45,6 +45,7 @@ const AREAS = [
   'HTTP2',
   'CONN',
   'REPLICA',
+  'SHARE',
   'SHUTDOWN',
   'JOB',
 ];

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inPackage } from '../../dist/test/docs/compile.js';
+import { Project } from '../../dist/test/service/one-machine/project.js';
 import { freeAddresses } from '../../dist/test/support/ports.js';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
@@ -13,6 +14,8 @@ import { pm2For } from './pm2.mjs';
 import { untilVoters } from './pods.mjs';
 
 const MAX_SCENARIO_MS = 480_000;
+/** The log line of a replica, or of the node of a shared store. */
+const BOOTSTRAP = /has bootstrapped|bootstrapped the cluster with local\b/g;
 
 const times = (count, make) => Promise.all(Array.from({ length: count }, make));
 const freePort = async () => (await freeAddresses(1))[0].split(':')[1];
@@ -109,6 +112,27 @@ async function reloadUnderPm2(scenario, isLong, installed, instances) {
   return check();
 }
 
+/** The instances of `Holdfast.service` share one store, which each reload passes on. */
+async function reloadSharedStore(scenario, isLong, installed) {
+  const project = new Project();
+  scenario.defer(() => project[Symbol.asyncDispose]());
+  const variables = { NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local' };
+  const pm2 = pm2For(scenario, await installed, variables);
+  const checkRelease = async (release) => {
+    await until('three new instances write', () => project.writers().length === 3 * release);
+    return project.check(project.writers().slice(-3));
+  };
+  const flags = ['--wait-ready', '--kill-timeout', '30000', '--listen-timeout', '60000'];
+  await pm2('start', project.program, '--name', 'shop', '--cwd', project.path, '-i', '3', ...flags);
+  let writes = await checkRelease(1);
+  for (let release = 2; release <= (isLong ? 4 : 2); release++) {
+    await pm2('reload', 'shop');
+    writes = await checkRelease(release);
+    assert.equal(project.events('drains').length, 3 * (release - 1));
+  }
+  return writes;
+}
+
 /**
  * The leader and the follower die in turns, once both vote: until then the second may lack writes.
  * Every third successor starts after the healing.
@@ -144,6 +168,7 @@ export async function runScenarios({ isLong, word, pm2, logs }) {
     'pods are deleted while they start': (one) => deleteWhileStarting(one, isLong),
     'pm2 reloads one instance': (one) => reloadUnderPm2(one, isLong, pm2, 1),
     'pm2 reloads three instances': (one) => reloadUnderPm2(one, isLong, pm2, 3),
+    'pm2 reloads instances that share a store': (one) => reloadSharedStore(one, isLong, pm2),
     'jobs through deploys and a rollback': (one) => deployJobs(one, isLong),
     'jobs: a replica is killed during a run': killDuringJob,
     'jobs: one ends its process': poisonJob,
@@ -172,7 +197,7 @@ async function passes(name, scenario, work, logFile) {
   );
   try {
     const writes = await Promise.race([work(scenario), late]).finally(() => scenario.end());
-    assert.equal(scenario.log.join('').match(/has bootstrapped/g)?.length, 1, 'bootstraps');
+    assert.equal(scenario.log.join('').match(BOOTSTRAP)?.length, 1, 'bootstraps');
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
     console.log(`${name}: ${seconds} s, ${writes} writes, none lost`);
     return true;

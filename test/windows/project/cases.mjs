@@ -81,6 +81,29 @@ async function replicas(t) {
   assert.equal(await until('the data', () => next.call('greeted')), 'Ada');
 }
 
+async function sharedStore(t) {
+  const service = async () => {
+    const child = start(t, ['service.mjs'], { env: { shutdown_with_message: 'true' }, ipc: true });
+    const failed = child.ended.then(() => assert.fail(child.output));
+    const response = async () => (await Promise.race([once(child, 'message'), failed]))[0];
+    await response();
+    return Object.assign(child, { write: () => child.send('write') && response() });
+  };
+  let holder = await service();
+  let version = await holder.write();
+  for (const end of [(old) => old.kill('SIGKILL'), (old) => old.send('shutdown')]) {
+    // Wine lacks the store's lock, so there a process starts only after the holder's end.
+    const waiting = isWine ? undefined : await service();
+    assert.equal(await (waiting ?? holder).write(), ++version);
+    end(holder);
+    await holder.ended;
+    holder = waiting ?? (await service());
+    assert.equal(await holder.write(), ++version);
+  }
+  await run(t, [HOLDFAST, 'put', 'count', 'x', '--discover', 'local', '--timeout', '1m']);
+  assert.equal(await holder.write(), version + 2);
+}
+
 async function commands(t) {
   const { node, words } = await loneNode(t, 'commands');
   await run(t, words('put', 'greeting', 'grüß dich'));
@@ -167,6 +190,7 @@ await describe('the installed package', { concurrency: 3 }, () => {
     });
   });
   void test('three nodes keep their data when the leader is killed', OPTIONS, killedLeader);
+  void test('the processes of a service take its store over', OPTIONS, sharedStore);
   void test('commands write, save, stop, restore and read', OPTIONS, commands);
   void test('a batch file gets its arguments as text', { ...OPTIONS, skip: !isWindows }, batchFile);
 });

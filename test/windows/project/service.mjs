@@ -1,0 +1,9 @@
+/** A process of a service. For each message it writes a key, and responds with its version. */
+import { Holdfast } from 'holdfast';
+
+const node = Holdfast.service('shop', { registry: { requestTimeout: '2m', sessionTtl: '2m' } });
+await node.start();
+process.on('message', async (message) => {
+  if (message === 'write') process.send((await node.registry.put('count', '')).version);
+});
+process.send('ready');
