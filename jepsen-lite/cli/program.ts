@@ -8,6 +8,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   simulate: async () => (await import('./commands/simulate.ts')).addSimulateCommand,
   replay: async () => (await import('./commands/replay.ts')).addReplayCommand,
   replicas: async () => (await import('./commands/replicas.ts')).addReplicasCommand,
+  'one-machine': async () => (await import('./commands/one-machine.ts')).addOneMachineCommand,
   real: async () => (await import('./commands/real.ts')).addRealCommand,
   run: async () => (await import('./commands/run.ts')).addRunCommand,
   'crash-images': async () => (await import('./commands/crash-images.ts')).addCrashImagesCommand,

@@ -18,6 +18,7 @@ import { replicaMutants } from './replica-mutants.ts';
 import { replicationMutants } from './replication-mutants.ts';
 import { rightsMutants } from './rights-mutants.ts';
 import { serviceMutants } from './service-mutants.ts';
+import { shareMutants } from './share-mutants.ts';
 import { ttlMutants } from './ttl-mutants.ts';
 
 const numbered = [
@@ -39,6 +40,7 @@ const numbered = [
   ...dialingMutants,
   ...queueMutants,
   ...replicaMutants,
+  ...shareMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 /** First the bugs in the tested code, then faults of the simulation that do nothing. */

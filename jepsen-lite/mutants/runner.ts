@@ -2,7 +2,7 @@
 import type { RunOverrides } from '../simulation/configuration.ts';
 import { optionsText, settingOf } from '../exploration/budget.ts';
 import { explore } from '../exploration/explorer.ts';
-import { REPLICAS, type Mutant } from './mutant.ts';
+import { hasOwnCommand, type Mutant } from './mutant.ts';
 import type { Exploration, FoundBy, Kill, MutantResult, Outcome, Survival } from './outcome.ts';
 import { plant, type PlantedSources } from './planting.ts';
 import { Soundness } from './soundness.ts';
@@ -161,7 +161,7 @@ class Search {
 
   async #shrunk(): Promise<FoundBy['small'] | undefined> {
     const { shrinkMs } = this.#options;
-    const canShrink = this.#mutant.workload !== REPLICAS;
+    const canShrink = !hasOwnCommand(this.#mutant.workload);
     if (!canShrink || shrinkMs === 0 || this.#trial === undefined) return undefined;
     try {
       // On a busy machine, CPU time passes more slowly than real time.

@@ -4,7 +4,7 @@
  */
 import type { SimulationResult } from '../simulation/run.ts';
 import type { RunOverrides } from '../simulation/configuration.ts';
-import { REPLICAS } from './mutant.ts';
+import { hasOwnCommand, REPLICAS } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
 
@@ -24,7 +24,7 @@ async function handle(message: ToTrial): Promise<void> {
       send({ type: 'ready' });
       return;
     case 'run':
-      send(await (overrides.workload === REPLICAS ? runOfReplicas : run)(message.seed));
+      send(await (hasOwnCommand(overrides.workload) ? runOfService : run)(message.seed));
       return;
     case 'shrink':
       send(await makeSmall(message.forMs));
@@ -57,14 +57,16 @@ async function run(seed: number): Promise<FromTrial> {
   };
 }
 
-async function runOfReplicas(seed: number): Promise<FromTrial> {
-  const { runReplicas } = await import('../replicas/run.ts');
+async function runOfService(seed: number): Promise<FromTrial> {
+  const workload = overrides.workload!;
+  const simulate =
+    workload === REPLICAS
+      ? (await import('../replicas/run.ts')).runReplicas
+      : (await import('../one-machine/run.ts')).runOneMachine;
   const before = process.cpuUsage();
-  const { nodes, faults, operations, durationMs, situations, violation } = await runReplicas({
-    seed,
-  });
+  const { nodes, faults, operations, durationMs, situations, violation } = await simulate({ seed });
   const cost = { simulatedMs: durationMs, cpuMs: cpuMsSince(before) };
-  const size = { workload: REPLICAS, nodes, faults, operations };
+  const size = { workload, nodes, faults, operations };
   return { type: 'ran', seed, ...size, ...cost, sometimes: situations, violation };
 }
 

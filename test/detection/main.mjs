@@ -39,7 +39,9 @@ async function sideOf(name, directory) {
   const load = (file) => import(pathToFileURL(join(directory, 'dist/jepsen-lite/mutants', file)));
   const { mutants } = await load('index.js');
   const { MutantRunner } = await load('runner.js');
-  const bugs = mutants.filter((bug) => bug.noticedBy === undefined && bug.workload !== 'replicas');
+  const bugs = mutants.filter(
+    (bug) => bug.noticedBy === undefined && !['replicas', 'one-machine'].includes(bug.workload),
+  );
   const path = join(DIRECTORY, `${name}-${firstSeed}-${budgetMs}.json`);
   return {
     name,

@@ -4,7 +4,11 @@ import { test } from 'node:test';
 import { sourceFiles } from './sources.ts';
 import { filesUsedBy } from './used-files.ts';
 
-const SIMULATORS = ['jepsen-lite/simulation/run.ts', 'jepsen-lite/replicas/run.ts'];
+const SIMULATORS = [
+  'jepsen-lite/simulation/run.ts',
+  'jepsen-lite/replicas/run.ts',
+  'jepsen-lite/one-machine/run.ts',
+];
 
 /** The host's clocks, timers and random numbers, as Node.js and `src/system` provide them. */
 const AMBIENT = new RegExp(

@@ -1,81 +1,13 @@
 /** The `replicas` command: identical replicas on virtual time, under an orchestrator and faults. */
 import type { Command } from 'commander';
-import { examples } from '../../../src/cli/help.ts';
-import { printJson, printText } from '../../../src/cli/output.ts';
-import { startProgress } from '../../../src/cli/progress.ts';
-import { runReplicas, type ReplicaRunResult } from '../../replicas/run.ts';
-import { counted } from '../../report/numbers.ts';
-import { endWith } from '../exit.ts';
-import { Interruption } from '../interruption.ts';
-import { formatOf } from '../options.ts';
-import { seedsOption } from '../simulation-flags.ts';
-
-interface ReplicaFlags {
-  readonly seeds: string;
-  readonly keepGoing?: boolean;
-  readonly log?: boolean;
-}
-
-const EXAMPLES = examples(
-  'jepsen-lite replicas --seeds 1..2000',
-  'jepsen-lite replicas --seeds 7 --log',
-);
+import { runReplicas } from '../../replicas/run.ts';
+import { addServiceCommand } from '../service-command.ts';
 
 export function addReplicasCommand(program: Command): void {
-  program
-    .command('replicas')
-    .description('simulate identical replicas through deploys, scaling and faults')
-    .option('--seeds <range>', 'the seeds to run, each in a separate run', '1..200')
-    .option('--keep-going', 'continue after a violation')
-    .option('--log', 'print the steps, the faults and the log lines of all replicas')
-    .addHelpText(
-      'after',
-      `
-A seed decides everything, so the same seed replays the same run.
-
-Exit codes: 0 all passed; 1 a violation was found; 2 bad usage; 3 it was interrupted.
-${EXAMPLES}`,
-    )
-    .action((flags: ReplicaFlags, self: Command) => simulate(flags, formatOf(self) === 'json'));
-}
-
-async function simulate(flags: ReplicaFlags, asJson: boolean): Promise<void> {
-  const { from, to } = seedsOption('--seeds', flags.seeds);
-  const printLine = asJson ? (line: string) => printJson({ type: 'log', line }) : printText;
-  const print = flags.log === true ? printLine : undefined;
-  using interruption = new Interruption();
-  const progress = startProgress();
-  const summary = { runs: 0, violations: 0, simulatedMs: 0 };
-  const situations: Record<string, number> = {};
-  for (let seed = from; seed <= to && !interruption.hasCome; seed++) {
-    progress.update(() => `seed ${seed} of ${from}..${to}`);
-    const result = await runReplicas({ seed, print });
-    summary.runs += 1;
-    summary.simulatedMs += result.durationMs;
-    for (const name of Object.keys(result.situations))
-      situations[name] = (situations[name] ?? 0) + 1;
-    if (asJson) printJson({ type: 'run', ...result });
-    if (result.violation === undefined) continue;
-    summary.violations += 1;
-    if (!asJson) printViolation(result);
-    if (flags.keepGoing !== true) break;
-  }
-  const { runs, violations, simulatedMs } = summary;
-  progress.end(interruption.hasCome ? 'interrupted' : 'done');
-  if (asJson) {
-    printJson({ type: 'summary', ...summary, situations, interrupted: interruption.hasCome });
-  } else {
-    const simulated = `${Math.round(simulatedMs / 1_000)} s simulated`;
-    printText(`${counted(runs, 'run')}, ${counted(violations, 'violation')}, ${simulated}`);
-    const counts = Object.entries(situations).map(([name, count]) => `${name} ${count}`);
-    printText(`Runs with each situation: ${counts.toSorted().join(', ')}`);
-  }
-  if (violations > 0) endWith('violation');
-  endWith(interruption.hasCome ? 'unknown' : 'passed');
-}
-
-function printViolation({ seed, violation }: ReplicaRunResult): void {
-  const { check, message, atMs } = violation!;
-  printText(`seed ${seed}: ${check} at ${Math.round(atMs)} ms: ${message}`);
-  printText(`Replay: npx jepsen-lite replicas --seeds ${seed} --log`);
+  addServiceCommand(program, {
+    name: 'replicas',
+    description: 'simulate identical replicas through deploys, scaling and faults',
+    log: 'print the steps, the faults and the log lines of all replicas',
+    run: runReplicas,
+  });
 }

@@ -1,0 +1,33 @@
+/** Bugs of processes that share one store. */
+import { ONE_MACHINE, type Mutant } from './mutant.ts';
+
+const STORE = 'src/embed/service/shared-store.js';
+
+const bugs: readonly Mutant[] = [
+  {
+    id: 'share-no-release',
+    breaks: 'a holder keeps the lock of the store after its node has ended',
+    file: STORE,
+    text: 'await lock.release();',
+    replacement: '',
+  },
+  {
+    id: 'share-stale-address',
+    breaks: 'calls fail if another cluster has taken the port of a killed holder',
+    file: STORE,
+    text: "code === 'wrong-cluster' ? undefined : code",
+    replacement: 'code',
+  },
+  {
+    id: 'share-first-level',
+    breaks: 'a store whose first holder ended early stays at a level without jobs',
+    file: STORE,
+    text: 'await node.raiseLevel(',
+    replacement: 'void (',
+  },
+];
+
+export const shareMutants: readonly Mutant[] = bugs.map((bug) => ({
+  ...bug,
+  workload: ONE_MACHINE,
+}));

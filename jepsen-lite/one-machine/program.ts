@@ -1,0 +1,182 @@
+/** The program of each process: it writes keys, holds locks, runs a schedule, and checks them. */
+import { messageOf } from '../../src/base/index.ts';
+import type { JobRun, Lock } from '../../src/client/index.ts';
+import type { Service } from '../../src/embed/service/service.ts';
+import { ProgramThread } from '../simulation/programs/thread.ts';
+import { TraceHash } from '../simulation/trace-hash.ts';
+import { simulatedService, sleep } from './hosts.ts';
+import type { Machine } from './machine.ts';
+
+export const DATE_EVERY_MS = 1_000;
+/** With these options every date must run, however many processes are lost. */
+const SCHEDULE = {
+  cron: '* * * * * *',
+  missed: 'all',
+  overlap: 'allow',
+  attempts: 100,
+  lostRuns: 100,
+  lostDelay: '15s',
+} as const;
+/** The store knows that a run has ended once it has a write that began this much later. */
+const REPORT_MS = 1_000;
+
+interface Run {
+  readonly by: string;
+  endedAtMs: number;
+  /** Whether its process or session was lost before the store had to know of its end. */
+  mayRepeat: boolean;
+}
+
+/** What all programs of a run have seen, and what the present faults excuse. */
+export class Ledger {
+  /** The revision of each acknowledged write, by its key. */
+  readonly writes: Map<string, number> = new Map();
+  /** The last run of each date. */
+  readonly runs: Map<number, Run> = new Map();
+  readonly trace: TraceHash = new TraceHash();
+  /** The last grant of the lock that all processes want. */
+  contested: { readonly by: Program; readonly lock: Lock; isUsed: boolean } | undefined;
+  /** Whether a freeze or the disk stalls the store for so long that calls and sessions may fail. */
+  isStalled = false;
+}
+
+export class Program {
+  readonly pid: number;
+  readonly thread: ProgramThread;
+  readonly service: Service;
+  readonly warnings: string[] = [];
+  isStopping = false;
+  /** When its last acknowledged write began. */
+  wroteAtMs: number = -Infinity;
+  /** Since when it has tried to start or to write; Infinity after a success. */
+  waitsSinceMs: number;
+  /** The lock that it holds for its whole life. */
+  ownLock: Lock | undefined = undefined;
+  readonly #machine: Machine;
+  readonly #ledger: Ledger;
+  readonly #runs: Run[] = [];
+
+  constructor(machine: Machine, ledger: Ledger, pid: number) {
+    const { world } = machine;
+    const thread = new ProgramThread(world, `p${pid}`, world.random, () => undefined);
+    this.#machine = machine;
+    this.#ledger = ledger;
+    this.pid = pid;
+    this.thread = thread;
+    this.waitsSinceMs = world.now;
+    this.service = simulatedService({
+      machine,
+      thread,
+      pid,
+      log: (level, line) => {
+        thread.log(level, line);
+        if (level === 'warn') this.warnings.push(line);
+      },
+    });
+    this.service.jobs.cron('tick', SCHEDULE, (run) => this.#runDate(run));
+    thread.defer(() => void this.#main());
+  }
+
+  kill(isPowerLost = false): void {
+    this.#excuseRuns();
+    this.#machine.end(this.thread, isPowerLost);
+  }
+
+  /** Stops the service. The process may live on, so its end frees nothing. */
+  stop(): void {
+    this.isStopping = true;
+    const stopped = (): void => {
+      if (this.#ledger.isStalled) this.#excuseRuns();
+      this.thread.log('info', 'has stopped');
+      this.thread.end();
+    };
+    this.thread.defer(() => void this.service.stop().then(stopped));
+  }
+
+  async #main(): Promise<void> {
+    await this.#attempt(() => this.service.start());
+    if (this.isStopping) return;
+    if (this.service.status().phase !== 'running') return this.kill();
+    void this.#repeat(400, () => this.#write());
+    void this.#repeat(400, () => this.#holdOwnLock());
+    void this.#repeat(2_000, () => this.#contest());
+  }
+
+  async #repeat(maxPauseMs: number, work: () => Promise<void>): Promise<void> {
+    while (!this.isStopping) {
+      await this.#attempt(work);
+      await sleep(this.thread, maxPauseMs * this.thread.random());
+    }
+  }
+
+  async #attempt(work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+    } catch (error) {
+      this.thread.log('info', `a call fails: ${messageOf(error)}`);
+      if (this.isStopping || this.#ledger.isStalled) return;
+      this.#report('calls-succeed', `has a call that fails: ${messageOf(error)}`);
+    }
+  }
+
+  async #write(): Promise<void> {
+    const { world } = this.#machine;
+    const key = `key/${world.count()}`;
+    const beganAtMs = world.now;
+    this.waitsSinceMs = Math.min(this.waitsSinceMs, beganAtMs);
+    const { modRevision: revision } = await this.service.registry.put(key, '');
+    this.wroteAtMs = beganAtMs;
+    this.waitsSinceMs = Infinity;
+    this.#ledger.writes.set(key, revision);
+    this.#ledger.trace.add(world.now + revision);
+  }
+
+  async #holdOwnLock(): Promise<void> {
+    const { signal } = (this.ownLock = await this.service.registry.lock(`own/${this.pid}`));
+    if (!signal.aborted) await new Promise((lost) => signal.addEventListener('abort', lost));
+    this.ownLock = undefined;
+    if (this.isStopping) return;
+    if (this.#ledger.isStalled) this.#machine.met('lockLostInStall');
+    else this.#report('lock-kept', `has lost its lock: ${messageOf(signal.reason)}`);
+    this.#excuseRuns();
+  }
+
+  async #contest(): Promise<void> {
+    const lock = await this.service.registry.lock('contested');
+    const last = this.#ledger.contested;
+    if (lock.signal.aborted) return;
+    // A frozen process learns of its loss when it continues.
+    const isLiving = last?.isUsed === true && !last.by.thread.over && !last.by.thread.standsStill;
+    // After a failed unlock, a process gets its own grant again.
+    const isOther = last !== undefined && last.by !== this;
+    if (isOther && ((isLiving && !last.lock.signal.aborted) || lock.token <= last.lock.token)) {
+      this.#report('one-holder', `gets a lock or a token that ${last.by.thread.name} has`);
+    }
+    const grant = (this.#ledger.contested = { by: this, lock, isUsed: true as boolean });
+    await sleep(this.thread, this.#machine.dice.magnitude(1, 2_000));
+    grant.isUsed = false;
+    await lock.unlock();
+  }
+
+  async #runDate({ due }: JobRun): Promise<void> {
+    const { world, dice } = this.#machine;
+    const { runs } = this.#ledger;
+    const earlier = runs.get(due.getTime());
+    this.thread.log('debug', `runs ${due.toISOString()}`);
+    if (earlier?.mayRepeat === true) this.#machine.met('lostRunRepeated');
+    else if (earlier) this.#report('date-once', `runs ${due.toISOString()} after ${earlier.by}`);
+    const run = { by: this.thread.name, endedAtMs: Infinity, mayRepeat: false };
+    runs.set(due.getTime(), run);
+    this.#runs.push(run);
+    await sleep(this.thread, dice.magnitude(10, 1_500));
+    run.endedAtMs = world.now;
+  }
+
+  #excuseRuns(): void {
+    for (const run of this.#runs) run.mayRepeat ||= run.endedAtMs + REPORT_MS > this.wroteAtMs;
+  }
+
+  #report(check: string, text: string): void {
+    this.#machine.violations.report(check, `${this.thread.name} ${text}`);
+  }
+}
