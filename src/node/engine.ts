@@ -281,6 +281,8 @@ export class Engine {
   #applied(entry: Entry, result: Uint8Array | HoldfastError, isLast: boolean): void {
     const isNote = this.notes.applied(entry);
     this.proposals.applied(entry.index, entry.term, result);
+    // After a raise from a level without dates, a new schedule would otherwise begin in 1970.
+    if (entry.type === 'membership' && this.leaderSide.isActive) this.#updateNote();
     this.changes.applied(entry);
     this.leaderSide.applied(entry);
     this.saver.applied(entry, isLast);
