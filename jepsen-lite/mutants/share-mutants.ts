@@ -25,6 +25,13 @@ const bugs: readonly Mutant[] = [
     text: 'await node.raiseLevel(',
     replacement: 'void (',
   },
+  {
+    id: 'share-undated',
+    breaks: 'a schedule that is declared right after the raise of such a store begins in 1970',
+    file: 'src/node/engine.js',
+    text: "entry.type === 'membership' && this.leaderSide.isActive",
+    replacement: 'false',
+  },
 ];
 
 export const shareMutants: readonly Mutant[] = bugs.map((bug) => ({

@@ -163,6 +163,9 @@ export class Program {
     const { runs } = this.#ledger;
     const earlier = runs.get(due.getTime());
     this.thread.log('debug', `runs ${due.toISOString()}`);
+    if (due.getTime() < this.thread.date() - world.now - DATE_EVERY_MS) {
+      this.#report('date-due', `runs ${due.toISOString()}, from before the first start`);
+    }
     if (earlier?.mayRepeat === true) this.#machine.met('lostRunRepeated');
     else if (earlier) this.#report('date-once', `runs ${due.toISOString()} after ${earlier.by}`);
     const run = { by: this.thread.name, endedAtMs: Infinity, mayRepeat: false };

@@ -76,6 +76,8 @@ class MachineRun {
       if (dice.chance(0.2)) await this.#stall();
       await this.#recover();
     }
+    this.#start();
+    await this.#recover();
     if (!violations.isOver) await this.#audit();
   }
 
@@ -174,7 +176,6 @@ class MachineRun {
   async #audit(): Promise<void> {
     const { world, violations } = this.#machine;
     const { runs } = this.ledger;
-    this.#start();
     const auditor = this.#programs.at(-1)!;
     const lastDate = (Math.ceil(auditor.thread.date() / DATE_EVERY_MS) + 1) * DATE_EVERY_MS;
     const endMs = world.now + LAST_REPEAT_MS;
