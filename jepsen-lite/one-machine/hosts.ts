@@ -74,7 +74,10 @@ async function lockStore({ machine, thread, pid }: ProcessParts): Promise<StoreL
   if (machine.dice.chance(0.8)) machine.holder = undefined;
   return {
     publish: (node) => {
-      const { clusterId } = node.status();
+      const { clusterId, level } = node.status();
+      if (level?.level !== NEWEST_LEVEL) {
+        machine.violations.report('dates-run', `${thread.name} serves at a level without jobs`);
+      }
       machine.holder = { name: CLUSTER_NAME, clusterId, address: node.address, pid, host: 'here' };
     },
     release: async () => {

@@ -5,7 +5,7 @@ import { runOneMachine } from '../../jepsen-lite/one-machine/run.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const isFull = process.env['HOLDFAST_LONG'] === '1' && process.env['TEST_QUICK'] !== '1';
-const SEEDS = isFull ? 16 : 8;
+const SEEDS = isFull ? 16 : 10;
 const MAX_SEEDS = 100;
 
 test('[SHARE-1] [SHARE-2] [SHARE-7] random runs pass, and meet what matters', async () => {
