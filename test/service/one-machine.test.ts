@@ -17,6 +17,11 @@ const ENDS: readonly (readonly [(child: Child) => void, unknown])[] = [
   [(child) => child.send('throw'), 1],
 ];
 
+async function succeeds(child: Child): Promise<string> {
+  assert.equal(await child.ended, 0, child.output);
+  return child.output;
+}
+
 for (const secret of [undefined, SECRET]) {
   const variant = secret === undefined ? '' : ', with a secret';
   test(`[SHARE-1] [SHARE-2] the others take over however the holder ends${variant}`, async () => {
@@ -56,7 +61,7 @@ test('[SHARE-3] after SIGTERM to all, each finishes its job and frees its lock',
   // The jobs write after the holder's end, so a process has to take over while it stops.
   assert.equal(await holder.ended, 0, holder.output);
   await until('all drain', () => project.events('drains').length === 3);
-  project.write('finish');
+  for (const child of all) child.send('finish');
   for (const child of all) assert.equal(await child.ended, 0, child.output);
   assert.equal(project.events('job-ended').length, 2);
   await project.check(await project.serve(1));
@@ -101,10 +106,6 @@ test('[SHARE-5] commands find the node, and `lock` and `watch` outlast a takeove
   const local: NodeJS.ProcessEnv = { HOLDFAST_DISCOVER: 'local' };
   const holdfast = (words: string[], variables = local, folder = ''): Child =>
     project.start([HOLDFAST, '--timeout', '1m', ...words], variables, folder);
-  const succeeds = async (child: Child): Promise<string> => {
-    assert.equal(await child.ended, 0, child.output);
-    return child.output;
-  };
   await succeeds(holdfast(['put', 'greeting', 'hello'], local, 'src'));
   assert.match(await succeeds(holdfast(['get', 'greeting'], {}, 'src')), /hello/);
 

@@ -3,7 +3,7 @@
  * clients of that node. Nothing polls: a process tries the lock whenever its link needs a
  * connection, and the end of the holder closes all connections.
  */
-import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf } from '../../base/index.ts';
+import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf, supports } from '../../base/index.ts';
 import type { LogLevel } from '../../base/index.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
 import { rejectionCode, type EndpointEvents } from '../../client/link/link.ts';
@@ -18,7 +18,7 @@ import type { Holder } from './holder-file.ts';
 export type StoreNode = HostedNode & Pick<StartedRegistry, 'raiseLevel'>;
 
 export interface StoreLock {
-  /** Tells the other processes where the node listens. */
+  /** Publishes the node's address to the other processes. */
   publish(node: HostedNode): void;
   release(): Promise<void>;
 }
@@ -153,7 +153,8 @@ class SharedStore implements OpenBackend {
       node = await this.#host.startNode(signal);
       if (signal.aborted) return;
       // If the store's first holder ended before it led, jobs would wait for `levelDelayMs`.
-      if (node.status().level?.level === FIRST_LEVEL) await node.raiseLevel({ timeout: '1m' });
+      const level = node.status().level?.level ?? FIRST_LEVEL;
+      if (!supports(level, 'jobs')) await node.raiseLevel({ timeout: '1m' });
       lock.publish(node);
       this.#events.hosts(node);
       onServing();
@@ -187,8 +188,8 @@ class SharedStore implements OpenBackend {
       const text = `${path} has the data of the service ${holder.name}: give each its own \`data\``;
       this.#fail(new HoldfastError('configuration-mismatch', text));
     } else if (holder.clusterId !== (this.#clusterId ?? holder.clusterId)) {
-      const text = `${path} was deleted or replaced while this process used it: restart the process`;
-      this.#fail(new HoldfastError('data-directory', text));
+      const text = `${path} was deleted or replaced while this process used it`;
+      this.#fail(new HoldfastError('data-directory', `${text}: restart the process`));
     } else {
       this.#watch(holder);
       return this.#host.dial(holder, {
@@ -211,8 +212,8 @@ class SharedStore implements OpenBackend {
 
   /** Warns once of each other process that keeps this one waiting. */
   #watch(holder: Holder | undefined): void {
-    if (this.#role.type === 'holder' || (this.#awaited && this.#awaited.pid === holder?.pid))
-      return;
+    const isKnown = this.#awaited !== undefined && this.#awaited.pid === holder?.pid;
+    if (isKnown || this.#role.type === 'holder') return;
     this.#endWatch();
     const cancel = this.#host.environment.setTimer(STALLED_MS, () => this.#warnOf(holder));
     this.#awaited = { pid: holder?.pid, cancel };

@@ -1,9 +1,10 @@
 /**
  * A process of a service: it writes keys, holds a lock, and runs a schedule. It appends what it
- * sees to the file `events`, which outlasts a kill. With WORKERS it forks that many workers instead.
+ * sees to the file `events`, which outlasts a kill. With WORKERS it only forks that many.
  */
 import cluster from 'node:cluster';
-import { appendFileSync, existsSync } from 'node:fs';
+import { EventEmitter, once } from 'node:events';
+import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast } from 'holdfast';
@@ -21,10 +22,11 @@ const node = Holdfast.service('shop', {
   registry: { requestTimeout: '1m', sessionTtl: '2m' },
 });
 node.jobs.cron('tick', { cron: '* * * * * *', overlap: 'allow' }, ({ due }) => note('date', due));
+const finishing = new EventEmitter();
 const slow = node.jobs.queue(`slow-${pid}`);
 slow.work(async () => {
   note('job-began');
-  while (!existsSync('finish')) await sleep(10);
+  await once(finishing, 'finish');
   await node.registry.put(`key/${pid}/job`, '');
   note('wrote', `key/${pid}/job`);
   note('job-ended');
@@ -36,6 +38,7 @@ const COMMANDS = {
     throw new Error('a bug of the program');
   },
   job: () => slow.add({}),
+  finish: () => finishing.emit('finish'),
 };
 
 async function serve() {

@@ -3,7 +3,8 @@ import { Holdfast } from 'holdfast';
 
 const node = Holdfast.service('shop', { registry: { requestTimeout: '2m', sessionTtl: '2m' } });
 await node.start();
-process.on('message', async (message) => {
-  if (message === 'write') process.send((await node.registry.put('count', '')).version);
+process.on('message', (message) => {
+  if (message !== 'write') return;
+  void node.registry.put('count', '').then(({ version }) => process.send(version));
 });
 process.send('ready');
