@@ -90,6 +90,7 @@ const LONG = [
   'test/embed/cut-off-nodes.test.ts',
   'test/embed/dates.test.ts',
   'test/embed/secret.test.ts',
+  'test/embed/in-a-framework.test.ts',
   'test/embed/slow-surroundings.test.ts',
   'test/embed/http-logins.test.ts',
   'test/embed/machine-changes.test.ts',

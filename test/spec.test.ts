@@ -30,6 +30,7 @@ const AREAS = [
   'API',
   'CLI',
   'CONF',
+  'FRAMEWORK',
   'HTTP',
   'PAGE',
   'METRIC',

@@ -1,6 +1,7 @@
 import type { ErrorFields } from './error-fields.ts';
 import { oneLine } from './printable.ts';
 import { REPORT_BUG } from './unreachable.ts';
+import { recognizeInAllCopies } from './copies.ts';
 
 /**
  * What is known about a write when its call fails.
@@ -124,6 +125,7 @@ export class HoldfastError extends Error {
     if (fields !== undefined && Object.keys(fields).length > 0) this.fields = fields;
   }
 }
+recognizeInAllCopies(HoldfastError, 'HoldfastError');
 
 /** The remedy for a node whose stored data is damaged. */
 export const REPLACE_STORE: string =

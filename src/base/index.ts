@@ -24,6 +24,7 @@ export { crc32 } from './crc32.ts';
 export { lacksDescriptors } from './file-descriptors.ts';
 export { lacksDirectorySync } from './directory-sync.ts';
 export * from './error-fields.ts';
+export { recognizeInAllCopies, sharedByAllCopies } from './copies.ts';
 export * from './errors.ts';
 export { FieldReader, FieldWriter } from './tagged-fields.ts';
 export { finish } from './finish-steps.ts';

@@ -1,3 +1,5 @@
+import { recognizeInAllCopies } from './copies.ts';
+
 /** Thrown when bytes end too early or hold an impossible value. */
 export class MalformedBytesError extends Error {
   constructor(message: string) {
@@ -5,3 +7,4 @@ export class MalformedBytesError extends Error {
     this.name = 'MalformedBytesError';
   }
 }
+recognizeInAllCopies(MalformedBytesError, 'MalformedBytesError');

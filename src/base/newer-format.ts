@@ -1,6 +1,7 @@
 import { HoldfastError } from './errors.ts';
 import { RELEASE } from './cluster-levels.ts';
 import { MalformedBytesError } from './malformed-bytes.ts';
+import { recognizeInAllCopies } from './copies.ts';
 
 /**
  * The bytes are valid, but were written by a newer release. They must neither be skipped nor
@@ -17,6 +18,7 @@ export class NewerFormatError extends MalformedBytesError {
     this.release = release;
   }
 }
+recognizeInAllCopies(NewerFormatError, 'NewerFormatError');
 
 /** The error for stored data of a newer release. The data are not damaged. */
 export function needsNewerRelease(error: NewerFormatError): HoldfastError {

@@ -1,3 +1,5 @@
+import { recognizeInAllCopies } from './copies.ts';
+
 /** The remedy in each message that only a bug can cause. */
 export const REPORT_BUG = 'this is a bug in Holdfast: please report it';
 
@@ -23,3 +25,4 @@ export class InvariantError extends Error {
     this.state = state;
   }
 }
+recognizeInAllCopies(InvariantError, 'InvariantError');

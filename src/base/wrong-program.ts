@@ -1,4 +1,5 @@
 import { HoldfastError } from './errors.ts';
+import { recognizeInAllCopies } from './copies.ts';
 
 /**
  * This program lacks code that the cluster's log relies on. A replica that skipped an entry for
@@ -17,3 +18,4 @@ export class WrongProgramError extends HoldfastError {
     this.lack = lack;
   }
 }
+recognizeInAllCopies(WrongProgramError, 'WrongProgramError');

@@ -197,9 +197,12 @@ export class RegistryClient implements Registry {
 
   withLock<T>(
     name: Key,
-    options: WithLockOptions,
-    body: (lock: HeldLock) => Promise<T>,
+    options: WithLockOptions | ((lock: HeldLock) => Promise<T>),
+    body?: (lock: HeldLock) => Promise<T>,
   ): Promise<T> {
+    // Options after the function are rejected, since ignoring them would drop a `try` silently.
+    if (typeof options === 'function')
+      return this.#lockCalls.withLock(name, {}, body === undefined ? options : undefined);
     return this.#lockCalls.withLock(name, options, body);
   }
 

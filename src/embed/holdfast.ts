@@ -25,6 +25,7 @@ import { startWithShutdown } from './shutdown/process-shutdown.ts';
 import { serveNode } from './thread/serve-thread.ts';
 import { startThreadNode, type ThreadOptions } from './thread/start-thread.ts';
 import { NodeLogger, type NodeSettings, type StateMachine } from '../node/index.ts';
+import { warnOfSecondStart } from './second-start.ts';
 
 /** The options of every node. */
 export interface StartOptions
@@ -232,10 +233,12 @@ async function start(
   const shutdown = resolveShutdown((options as typeof options | undefined)?.shutdown);
   if (shutdown === undefined) return startNode(options);
   const participant = new Participant(shutdown, stopSettingsOf(options), new NodeLogger(options));
-  return startWithShutdown(participant, (signal) => {
+  const node = await startWithShutdown(participant, (signal) => {
     const given = options.signal === undefined ? [] : [options.signal];
     return startNode({ ...options, signal: AbortSignal.any([signal, ...given]) });
   });
+  if ('discover' in options && options.discover !== undefined) warnOfSecondStart(node, options);
+  return node;
 }
 
 /** Validates the options. Those of a node in a Worker are unknown until it has started. */

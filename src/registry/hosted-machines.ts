@@ -5,6 +5,7 @@
 import {
   byteStringToUtf8,
   HoldfastError,
+  recognizeInAllCopies,
   WrongProgramError,
   type StateEntry,
 } from '../base/index.ts';
@@ -90,6 +91,7 @@ export class RejectedCall extends HoldfastError {
     this.rejection = rejection;
   }
 }
+recognizeInAllCopies(RejectedCall, 'RejectedCall');
 
 /** Throws `RejectedCall` if there is a rejection. */
 export function throwIfRejected(rejection: RegistryError | undefined): void {

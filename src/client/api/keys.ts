@@ -86,7 +86,7 @@ export interface LockRef {
   readonly token: number;
 }
 
-/** A key with its value and metadata at one revision. */
+/** A key with its value and metadata at one revision. `JSON.stringify` shows the value as text. */
 export interface RegistryRecord {
   /**
    * The key as text. Bytes that are not valid UTF-8 appear as U+FFFD; `keyBytes` has the exact key.

@@ -198,6 +198,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    *   await runNightlyJob({ fencingToken: token, signal });
    * });
    */
+  withLock<T>(name: Key, body: (lock: HeldLock) => Promise<T>): Promise<T>;
+  /** The same with options, such as `try` or `wait`. */
   withLock<T>(
     name: Key,
     options: WithLockOptions,

@@ -29,6 +29,7 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { list, wholeNumber } from '../values/arguments.ts';
 import { prefixRange, textOf, toReadRecord } from '../values/records.ts';
 import { reader } from './past-reads.ts';
+import { withReadableJson } from '../values/readable-json.ts';
 
 export async function changes(calls: RegistryCalls, options: ChangesOptions): Promise<ChangesPage> {
   const deadline = calls.deadline(options, 'changes');
@@ -130,7 +131,7 @@ class ChangeReader {
 
   #change({ type, cause, key, session, token, reason, record }: PastChange): RegistryChange {
     const { name, ...owners } = ownersOf(key);
-    return {
+    return withReadableJson({
       type,
       cause,
       key: textOf(name),
@@ -140,7 +141,7 @@ class ChangeReader {
       session: this.#session(session),
       token,
       reason: textOf(reason),
-    };
+    });
   }
 }
 

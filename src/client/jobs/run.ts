@@ -1,6 +1,7 @@
 /** One run of a job in this process: its handler, its signal and its outcome. */
 import { inspect } from 'node:util';
 import { HoldfastError, messageOf, oneLine, STOP_STEP_MS } from '../../base/index.ts';
+import { recognizeInAllCopies } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import { callGuarded } from '../../system/index.ts';
 import type { FailedRun, JobRun } from '../api/jobs.ts';
@@ -20,6 +21,7 @@ const STACK = { frames: 10, chars: 2_000 };
 export class PermanentError extends Error {
   override readonly name: string = 'PermanentError';
 }
+recognizeInAllCopies(PermanentError, 'PermanentError');
 
 export interface RunOwner {
   readonly environment: ClientEnvironment;

@@ -32,6 +32,7 @@ import type { WatchEvent } from '../api/watches.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { watchKeys } from '../watches/open-watch.ts';
+import { withReadableJson } from '../values/readable-json.ts';
 
 export class RegistryElection implements Election {
   readonly #registry: Registry;
@@ -302,7 +303,7 @@ function leaderOf(record: RegistryRecord | undefined): ElectionLeader | undefine
   }
   const { session, token } = lock;
   const { value, modRevision: revision } = record;
-  return { session, token, value, revision, text: () => record.text() };
+  return withReadableJson({ session, token, value, revision, text: () => record.text() });
 }
 
 function eventOf(last: ElectionLeader | undefined, leader: ElectionLeader): ElectionEvent {

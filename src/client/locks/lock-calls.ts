@@ -77,11 +77,11 @@ export class LockCalls {
   async withLock<T>(
     name: Key,
     options: WithLockOptions,
-    body: (lock: HeldLock) => Promise<T>,
+    body: ((lock: HeldLock) => Promise<T>) | undefined,
   ): Promise<T> {
     if (typeof body !== 'function') {
-      const example = "withLock('jobs/nightly', {}, async ({ signal }) => { ... })";
-      throw new HoldfastError('invalid-argument', `withLock needs a function: ${example}`);
+      const example = "withLock('jobs/nightly', { wait: '5s' }, async ({ signal }) => { ... })";
+      throw new HoldfastError('invalid-argument', `withLock needs a function last: ${example}`);
     }
     knownOptions('withLock', options);
     const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));

@@ -6,6 +6,7 @@ import { callTimeoutMs } from '../values/option-names.ts';
 import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { LockDetails, LockOptions, LockPlace, WithLockOptions } from '../api/locks.ts';
+import { withReadableJson } from '../values/readable-json.ts';
 
 function termsOf(options: LockOptions): LockTerms {
   const { mode, limit, permits, lockDelay } = options;
@@ -30,7 +31,7 @@ function invalid(message: string): HoldfastError {
 /** Converts a lock queue entry. `time` is the cluster time of the response. */
 export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
   const { terms, held, delayed, metadata, since, remainingMs } = entry;
-  return {
+  return withReadableJson({
     ...lockRef(entry),
     mode: terms.mode,
     permits: terms.permits,
@@ -41,13 +42,13 @@ export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
     since,
     ageMs: Math.max(0, time - since),
     remainingMs,
-  };
+  });
 }
 
 export function lockDetails(info: LockInfo, time: number): LockDetails {
   const { name, holders, held, permits, waiting } = info;
   const { mode, limit } = holders[0]?.terms ?? { mode: 'exclusive', limit: 0 };
-  return {
+  return withReadableJson({
     name: textOf(name),
     nameBytes: byteStringToBytes(name),
     mode,
@@ -56,7 +57,7 @@ export function lockDetails(info: LockInfo, time: number): LockDetails {
     holders: holders.map((holder) => lockPlace(holder, time)),
     held,
     waiting,
-  };
+  });
 }
 
 /** A request for a lock, validated and encoded before anything is awaited. */

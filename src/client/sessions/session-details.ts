@@ -5,12 +5,13 @@ import {
 } from '../../registry/schema/index.ts';
 import type { SessionDetails } from '../api/sessions.ts';
 import { textOf } from '../values/records.ts';
+import { withReadableJson } from '../values/readable-json.ts';
 
 /** Converts a registry session to its public type. */
 export function sessionDetails(session: SessionInfo): SessionDetails {
   const { id, ttlMs, openedAt, trapExits, keys } = session;
   const { client, metadata } = decodeSessionMetadata(session.metadata);
-  return {
+  return withReadableJson({
     id,
     ttlMs,
     label: textOf(session.label),
@@ -20,12 +21,12 @@ export function sessionDetails(session: SessionInfo): SessionDetails {
     openedAt,
     trapExits,
     keys,
-  };
+  });
 }
 
 /** Like `sessionDetails`, for a session that may have ended. */
 export function pastSessionDetails(session: PastSession): SessionDetails {
   const details = sessionDetails(session);
   const { end } = session;
-  return end === undefined ? details : { ...details, endedAt: end.time, end: end.why };
+  return end === undefined ? details : Object.assign(details, { endedAt: end.time, end: end.why });
 }

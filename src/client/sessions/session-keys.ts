@@ -32,7 +32,7 @@ export async function sessionWithKeys(
       if (page.more && (limit === 0 || names.length < limit)) continue;
       const time = await timeLeft(calls, session, deadline);
       if (time === undefined) return undefined;
-      return { ...sessionDetails(page.session), ...time, keyNames: names.map(textOf) };
+      return Object.assign(sessionDetails(page.session), time, { keyNames: names.map(textOf) });
     }
   } catch (error) {
     const isGone = error instanceof HoldfastError && error.code === 'session-expired';

@@ -18,6 +18,7 @@ import type { Notice } from '../api/notices.ts';
 import type { Connection, ConnectionRef } from '../api/tables.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { withReadableJson } from '../values/readable-json.ts';
 
 const NAME_RULE = `a table's name must have 1 to ${MAX_NAME_BYTES} bytes, none of them zero`;
 
@@ -47,14 +48,14 @@ type WireConnection = Pick<TableNotice, 'connection' | 'table' | 'key' | 'edge' 
 
 export function connectionOf(wire: WireConnection): Connection {
   const { connection, table, key, edge, peer } = wire;
-  return {
+  return withReadableJson({
     id: connection,
     table: textOf(table),
     key: textOf(key),
     keyBytes: byteStringToBytes(key),
     type: edge,
     peer,
-  };
+  });
 }
 
 export function noticeOf(notice: TableNotice, revision: number): Notice {

@@ -1,7 +1,7 @@
 /** Codecs for common types of values. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { HoldfastError, type ValueIssue, isBytes } from '../../base/index.ts';
+import { HoldfastError, type ValueIssue, isBytes, sharedByAllCopies } from '../../base/index.ts';
 import { issuesText, type StandardSchema } from '../../base/standard-schema.ts';
 import { jsonText } from './json-text.ts';
 import { checkedOf, checkSchema, isZod4, parseWith, unusableSchema } from './schemas.ts';
@@ -34,7 +34,7 @@ interface Codecs {
 }
 
 /** The `decode` functions that parse their bytes as JSON. */
-const jsonDecoders = new WeakSet<object>();
+const jsonDecoders = sharedByAllCopies('jsonDecoders', new WeakSet<object>());
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const encoder = new TextEncoder();
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

@@ -23,6 +23,7 @@ import { jsonText } from './json-text.ts';
 import type { Codec, Key, Value } from '../api/common.ts';
 import type { LockRef, RegistryRecord } from '../api/keys.ts';
 import { show } from './arguments.ts';
+import { readableFields } from './readable-json.ts';
 
 const KEY_RULE = 'a key is a string or Uint8Array of at least one byte';
 const VALUE_RULE = 'a value is a string, a Uint8Array, or something JSON can say';
@@ -176,6 +177,10 @@ class ReadRecord implements RegistryRecord {
 
   json(): unknown {
     return JSON.parse(this.text());
+  }
+
+  toJSON(): unknown {
+    return readableFields(this);
   }
 
   as<T>(codec: Codec<T>): T {

@@ -5,9 +5,10 @@
 import cluster from 'node:cluster';
 import { constants } from 'node:os';
 import { inspect } from 'node:util';
-import { HoldfastError, type ErrorCode } from '../../base/index.ts';
+import { HoldfastError, sharedByAllCopies, type ErrorCode } from '../../base/index.ts';
 import { MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
 import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
+import { reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
 import type { Participant, StartedNode } from './participant.ts';
 
 /**
@@ -31,7 +32,15 @@ let isNextSignalSecond = false;
  * Takes the signals, and then starts the node. Once a shutdown has begun, the result never settles:
  * a node would begin to serve, and a rejection would end the process before the hand-over.
  */
-export async function startWithShutdown<Node extends StartedNode>(
+export function startWithShutdown<Node extends StartedNode>(
+  participant: Participant,
+  start: (signal: AbortSignal) => Promise<Node>,
+): Promise<Node> {
+  // One copy of the package takes the signals for all, or the quickest would end the process.
+  return sharedByAllCopies('shutdown', startParticipant)(participant, start);
+}
+
+async function startParticipant<Node extends StartedNode>(
   participant: Participant,
   start: (signal: AbortSignal) => Promise<Node>,
 ): Promise<Node> {
@@ -40,6 +49,7 @@ export async function startWithShutdown<Node extends StartedNode>(
   updateListeners();
   try {
     const node = await participant.start(start);
+    warnOfOtherListeners(participant, [...listeners.values()]);
     // The service may outlive a node that has failed, and still has to drain and end at a signal.
     void node.stopped.then((why) => why ?? forget(participant));
     return node;
@@ -77,7 +87,8 @@ function updateListeners(): void {
     const listener = (message?: unknown): void => {
       if (request !== 'message' || message === 'shutdown') requested(request);
     };
-    process.on(request, listener);
+    // First, so that the shutdown has begun when another listener exits.
+    process.prependListener(request as NodeJS.Signals, listener);
     listeners.set(request, listener);
     if (request === 'disconnect') pollForDisconnect(listener);
   }
@@ -98,12 +109,13 @@ function requested(request: Request): void {
 }
 
 function countSignal(signal: NodeJS.Signals): void {
-  if (isNextSignalSecond) process.exit(128 + constants.signals[signal]);
+  if (isNextSignalSecond) exit(128 + constants.signals[signal]);
   // A drain may block the event loop, so signals that have arrived meanwhile are read first.
   setTimeout(() => setImmediate(() => (isNextSignalSecond = true)), SAME_REQUEST_MS);
 }
 
 async function shutDown(request: Request, all: readonly Participant[]): Promise<void> {
+  process.on('exit', onEarlyExit);
   let hasThrown = false;
   // Node.js would end the process at once, and with it the hand-over.
   process.on('uncaughtException', (error) => {
@@ -117,7 +129,7 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
   setTimeout(() => {
     const text = `the shutdown has not ended in ${limitMs} ms, so the process exits now`;
     for (const { log } of all) log.write('error', `${text}. Check for a hung disk or handler`);
-    process.exit(EXIT_FAILED);
+    exit(EXIT_FAILED);
   }, limitMs);
   for (const { log } of all) log.write('info', `the process is shutting down: ${request}`);
   await Promise.all(all.map((one) => one.drain(drainMs)));
@@ -125,7 +137,16 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
   // Lets the program's own reactions to `node.stopped` run.
   await new Promise((resolve) => setImmediate(resolve));
   const hasFailed = hasThrown || all.some((one) => one.hasFailed);
-  process.exit(hasFailed ? EXIT_FAILED : (process.exitCode ?? 0));
+  exit(hasFailed ? EXIT_FAILED : (process.exitCode ?? 0));
+}
+
+function exit(code: number | string): never {
+  process.off('exit', onEarlyExit);
+  process.exit(code);
+}
+
+function onEarlyExit(code: number): void {
+  for (const one of participants) reportEarlyExit(one, code);
 }
 
 /** An `AbortError` has the reason of its signal, such as that of a lock, as its cause. */

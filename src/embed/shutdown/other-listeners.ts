@@ -1,0 +1,46 @@
+/** Warns of other listeners of the shutdown's signals, which may end the process too early. */
+import type { Participant } from './participant.ts';
+
+/** Matches the source text of the listeners that need no warning. */
+const HARMLESS = [
+  // signal-exit and its like count the listeners, and end the process only if there is no other.
+  /\.(?:listeners|listenerCount)\(/,
+  // SvelteKit's server only closes its port.
+  /sveltekit:shutdown/,
+];
+
+const named = new WeakSet<object>();
+
+/** The development servers of Next.js and Vite exit at a signal, and have nothing to hand over. */
+function isDevelopment(): boolean {
+  return process.env['NODE_ENV'] === 'development';
+}
+
+/** Returns what the user can do about a listener that exits. */
+function exitRemedy(): string {
+  const { NEXT_RUNTIME, NEXT_MANUAL_SIG_HANDLE } = process.env;
+  return NEXT_RUNTIME !== undefined && !NEXT_MANUAL_SIG_HANDLE
+    ? 'Start Next.js with NEXT_MANUAL_SIG_HANDLE=true: see docs/developers/how-to/nextjs.md'
+    : 'Move the cleanup into node.onShutdown(), and leave the exit to Holdfast';
+}
+
+/** Names each listener once, except those in `own`. */
+export function warnOfOtherListeners({ settings, log }: Participant, own: unknown[]): void {
+  if (isDevelopment()) return;
+  for (const signal of settings.signals) {
+    for (const listener of process.listeners(signal)) {
+      const source = String(listener).replaceAll(/\s+/g, ' ');
+      if (own.includes(listener) || named.has(listener)) continue;
+      if (HARMLESS.some((pattern) => pattern.test(source))) continue;
+      named.add(listener);
+      const found = `${signal} has another listener, \`${listener.name || source.slice(0, 60)}\``;
+      const risk = 'If it ends the process, running jobs and the hand-over are cut off';
+      log.write('warn', `${found}. ${risk}. ${exitRemedy()}`);
+    }
+  }
+}
+
+export function reportEarlyExit({ log }: Participant, code: number): void {
+  const text = `process.exit(${code}) has cut the shutdown short, which acts like a crash`;
+  if (!isDevelopment()) log.write('error', `${text}. ${exitRemedy()}`);
+}
