@@ -12,18 +12,26 @@ declare const client: import('holdfast/client').HoldfastClient;
 declare const registry: import('holdfast').Registry;
 declare module 'pg';
 declare module 'express';
-declare module '@nestjs/core' {
-  export const NestFactory: {
-    createApplicationContext(module: object): Promise<{ get<T>(token: symbol): T; close(): void }>;
-  };
-}
-declare module '@nestjs/common' {
-  export function Inject(token: symbol): ParameterDecorator;
-  export function Injectable(): ClassDecorator;
-  export function Module(metadata: object): ClassDecorator;
-  export interface OnModuleInit {
-    onModuleInit(): unknown;
+declare module 'hono';
+declare module '@hono/*';
+declare module '@nestjs/*';
+declare module '$app/env';
+declare module '@/lib/start';
+declare module '*/shop.mjs';
+declare module '#lib/server/shop.js';
+declare module '@/lib/shop';
+declare module '*/app.module';
+declare module '*/shop' {
+  export class Shop {
+    sendReport(): Promise<void>;
+    importOrders(): Promise<void>;
   }
+}
+declare module '@/lib/holdfast' {
+  export const node: import('holdfast').HoldfastService;
+}
+declare module '#lib/server/holdfast.js' {
+  export { node } from '@/lib/holdfast';
 }
 `;
 

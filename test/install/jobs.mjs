@@ -1,4 +1,4 @@
-/** Runs the programs of the tutorial on jobs, and the one for NestJS, with their real frameworks. */
+/** Runs the programs of the tutorial on jobs with the real Express. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,8 +7,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const NEST = ['@nestjs/core@11', '@nestjs/common@11', 'reflect-metadata', 'rxjs'];
-export const JOB_PACKAGES = ['express@5', 'zod@4', ...NEST];
+export const JOB_PACKAGES = ['express@5', 'zod@4'];
 
 const onLoopback = (text) => text.replace('listen(port)', "listen(port, '127.0.0.1')");
 
@@ -64,13 +63,4 @@ export async function checkJobs(run, project) {
     fetch(`http://127.0.0.1:${PORT}/signup`, request),
   );
   console.log('projects: jobs work with Express');
-
-  save(directory, 'developers/how-to/nestjs.md', 'app.ts');
-  const options = ['--module', 'commonjs', '--target', 'ES2021', '--strict', '--skipLibCheck'];
-  const decorators = ['--experimentalDecorators', '--emitDecoratorMetadata'];
-  await run(project, 'npx', 'tsc', ...options, ...decorators, 'manual/app.ts');
-  await serve(directory, 'app.js', { DISCOVER }, /sends the report/, () =>
-    run(project, 'npx', 'holdfast', 'jobs', 'run', 'report', `--endpoints=127.0.0.1:${raftPort}`),
-  );
-  console.log('projects: jobs work with NestJS');
 }

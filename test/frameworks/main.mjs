@@ -1,0 +1,166 @@
+/**
+ * `npm run test:frameworks [-- NAME ...] [--verbose] [--keep]`: installs the packed package into
+ * real projects, which are made from the listings of their pages. The frameworks and their Node.js
+ * come from the npm registry. `--verbose` shows each command's output, and `--keep` keeps the files.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, before, describe, test } from 'node:test';
+import { parseArgs } from 'node:util';
+import { installNode } from '../../dist/bench/other-node.js';
+import { withoutTimingWarnings } from '../../dist/test/docs/timing-warnings.js';
+import { FRAMEWORKS } from './frameworks.mjs';
+import { killCommands, Project } from './project.mjs';
+
+const NODE = '24.24.0';
+const INSTALL = 'npm install --prefer-offline --ignore-scripts --no-audit --no-fund';
+const THREE_RUNS = /(?:report v\d ends[^]*){3}/;
+
+const options = { verbose: { type: 'boolean' }, keep: { type: 'boolean' } };
+const { values, positionals } = parseArgs({ options, allowPositionals: true });
+const known = Object.keys(FRAMEWORKS);
+if (positionals.some((name) => !known.includes(name))) {
+  console.error(`usage: npm run test:frameworks -- [${known.join(' | ')}] [--verbose] [--keep]`);
+  process.exit(2);
+}
+
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-frameworks-'));
+process.once('exit', () => {
+  killCommands();
+  if (values.keep) console.log(`the projects are in ${directory}`);
+  else rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
+
+const nodeHome = installNode(NODE, join(directory, 'node'));
+// Without scripts, since `prepack` would delete the build that other suites are using.
+const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', directory];
+const tarball = join(directory, execFileSync('npm', pack, { encoding: 'utf8' }).trim());
+
+/** Starts a server, and resolves when it responds and a job has just begun. */
+async function serve(project, line) {
+  const server = await project.start(line);
+  await server.loadPage();
+  await server.prints(/report v\d begins/);
+  return server;
+}
+
+const inProduction = (line, variables = '') => `HOLDFAST_DATA=data ${variables} ${line}`;
+
+/** Asserts that the job goes on, in this version, and that the screen shows nothing else. */
+async function assertOnlyRuns(server, version) {
+  await server.prints(/report v\d ends/);
+  const lines = (await server.prints(THREE_RUNS)).trim().split('\n');
+  const others = lines.filter((line) => !line.startsWith(`report ${version} `));
+  assert.deepEqual(withoutTimingWarnings(others.map((line) => `${line}\n`).join('')), '');
+}
+
+async function checkEdits(project, { dev, shop }) {
+  const server = await serve(project, dev);
+  assert.ok((await server.request('POST', '/import')) < 300, server.output);
+  for (const version of ['v2', 'v3']) {
+    project.edit(shop, /report v\d/, `report ${version}`);
+    await server.prints(new RegExp(`report ${version} ends`), () => server.loadPage());
+    assert.ok((await server.request('POST', '/import')) < 300, server.output);
+    await assertOnlyRuns(server, version);
+  }
+  server.signalGroup('SIGINT');
+  await server.ended();
+  server.assertQuiet();
+}
+
+async function checkBuild(project, { dev, build }) {
+  const server = await serve(project, dev);
+  const built = await project.run(build);
+  built.assertQuiet();
+  assert.doesNotMatch(built.output, /report v\d|holdfast:/);
+  await server.prints(THREE_RUNS);
+  assert.ok((await server.request('POST', '/import')) < 300, server.output);
+  server.assertQuiet();
+}
+
+async function checkLock(project, line) {
+  const first = await serve(project, inProduction(line, 'IMPORT_MS=4000'));
+  const second = await project.start(inProduction(line));
+  await second.loadPage();
+  assert.ok((await second.request('POST', '/import')) < 300, second.output);
+  const importing = first.request('POST', '/import');
+  await first.prints(/import begins/);
+  const others = [first, second].map((server) => server.request('POST', '/import'));
+  assert.deepEqual(await Promise.all(others), [409, 409]);
+  first.signal('SIGTERM');
+  assert.ok((await importing) < 300, `the request finishes: ${await importing}`);
+  assert.equal(await first.ended(), 0, first.output);
+  await second.prints(THREE_RUNS);
+  second.signal('SIGTERM');
+  assert.equal(await second.ended(), 0, second.output);
+  for (const server of [first, second]) server.assertQuiet();
+}
+
+/** Sends SIGTERM during a job, and resolves to the server once it has ended. */
+async function stopDuringJob(project, line) {
+  const server = await serve(project, inProduction(line, 'REPORT_MS=2000'));
+  server.signal('SIGTERM');
+  await server.ended();
+  return server;
+}
+
+async function checkSigterm(project) {
+  const server = await stopDuringJob(project, project.production);
+  assert.match(server.output.match(/report v\d \w+/g).at(-1), /ends$/, server.output);
+  assert.equal(await server.ended(), 0, server.output);
+  server.assertQuiet();
+}
+
+function testNext(project) {
+  test('without NEXT_MANUAL_SIG_HANDLE, the start and the exit name it', async () => {
+    const line = project.production.replace('NEXT_MANUAL_SIG_HANDLE=true', '');
+    const { output } = await stopDuringJob(project, line);
+    assert.match(output, /SIGTERM has another listener.*NEXT_MANUAL_SIG_HANDLE=true/);
+    assert.match(output, /cut the shutdown short.*NEXT_MANUAL_SIG_HANDLE=true/);
+  });
+
+  test('the standalone server works elsewhere, and has neither data nor sources', async () => {
+    project.edit('next.config.mjs', '{', "{ output: 'standalone',");
+    (await project.run('next build')).assertQuiet();
+    const moved = join(directory, 'standalone');
+    renameSync(join(project.directory, '.next/standalone'), moved);
+    const expected = ['.next', 'node_modules', 'package.json', 'server.js'];
+    assert.deepEqual(readdirSync(moved).toSorted(), expected);
+    await checkLock(project, project.production.replace(/node_mod.*/, `node ${moved}/server.js`));
+  });
+}
+
+function testNest(project) {
+  test('Jest passes, and exits by itself', async () => {
+    const jest = await project.run('node --experimental-vm-modules node_modules/jest/bin/jest.js');
+    assert.match(jest.output, /Tests: +1 passed/);
+    assert.doesNotMatch(jest.output, /did not exit|holdfast:/);
+    assert.ok(!existsSync(join(project.directory, '.holdfast')));
+  });
+}
+
+for (const name of positionals.length > 0 ? positionals : known) {
+  describe(name, () => {
+    const framework = FRAMEWORKS[name];
+    const project = new Project(join(directory, name), framework, nodeHome);
+    before(() => project.run(`${INSTALL} '${tarball}'`));
+    afterEach(() => {
+      killCommands();
+      for (const data of ['.holdfast', 'data'])
+        rmSync(join(project.directory, data), { recursive: true, force: true, maxRetries: 5 });
+    });
+
+    test('after each of two edits only the newest job runs', () => checkEdits(project, framework));
+    if (framework.build !== undefined)
+      test('a build beside the service disturbs nothing', () => checkBuild(project, framework));
+    test('a lock in a route holds in two servers, and its request outlasts SIGTERM', () =>
+      checkLock(project, project.production));
+    test('a job finishes after SIGTERM', () => checkSigterm(project));
+    if (name === 'next') testNext(project);
+    if (name === 'nest') testNest(project);
+  });
+}
