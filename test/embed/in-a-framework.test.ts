@@ -121,7 +121,7 @@ for (const [setting, remedy] of [
 ] as const) {
   test(`[SHUTDOWN-20] another listener and its exit are reported: ${remedy.source}`, async () => {
     await using program = new Program(`${setting}
-      const cleanup = () => process.exit(143);
+      const cleanup = () => process.nextTick(process.exit, 143);
       process.on('SIGTERM', cleanup).on('SIGINT', cleanup).on('SIGHUP', () => {});
       process.on('SIGTERM', () => process.listeners('SIGTERM').length === 1 && process.exit());
       await Holdfast.start({ ...alone(), shutdown: true, logLevel: 'warn', log: say });
@@ -139,7 +139,7 @@ for (const [setting, remedy] of [
 test('[SHUTDOWN-20] a development server may exit without a report', async () => {
   await using program = new Program(`
     process.env.NODE_ENV = 'development';
-    process.on('SIGTERM', () => process.exit(143));
+    process.on('SIGTERM', () => process.nextTick(process.exit, 143));
     await Holdfast.start({ ...alone(), shutdown: true });
     say('started');`);
   await program.signalAt('started');

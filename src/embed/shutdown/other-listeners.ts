@@ -18,10 +18,9 @@ function isDevelopment(): boolean {
 
 /** Returns what the user can do about a listener that exits. */
 function exitRemedy(): string {
-  const { NEXT_RUNTIME, NEXT_MANUAL_SIG_HANDLE } = process.env;
-  return NEXT_RUNTIME !== undefined && !NEXT_MANUAL_SIG_HANDLE
-    ? 'Start Next.js with NEXT_MANUAL_SIG_HANDLE=true: see docs/developers/how-to/nextjs.md'
-    : 'Move the cleanup into node.onShutdown(), and leave the exit to Holdfast';
+  const remedy = 'Move your cleanup into node.onShutdown(), and leave the exit to Holdfast';
+  if (process.env['NEXT_RUNTIME'] === undefined) return remedy;
+  return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;
 }
 
 /** Names each listener once, except those in `own`. */

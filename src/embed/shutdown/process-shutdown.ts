@@ -87,8 +87,7 @@ function updateListeners(): void {
     const listener = (message?: unknown): void => {
       if (request !== 'message' || message === 'shutdown') requested(request);
     };
-    // First, so that the shutdown has begun when another listener exits.
-    process.prependListener(request as NodeJS.Signals, listener);
+    process.on(request, listener);
     listeners.set(request, listener);
     if (request === 'disconnect') pollForDisconnect(listener);
   }
