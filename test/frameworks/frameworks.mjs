@@ -42,7 +42,7 @@ const sveltekit = {
   page: 'sveltekit.md',
   shop: 'src/lib/server/shop.ts',
   dev: 'vite dev --host 127.0.0.1 --port $PORT',
-  build: 'vite build',
+  build: "sh -c 'vite build && tsc --noEmit'",
   manifest: {
     type: 'module',
     imports: { '#lib/*': './src/lib/*' },
@@ -112,6 +112,12 @@ const nest = {
     },
   },
 };
+
+export const NEST_11 = [
+  '@nestjs/common@11.2.14',
+  '@nestjs/core@11.2.14',
+  '@nestjs/testing@11.2.14',
+];
 
 const express = {
   page: 'express.md',

@@ -12,7 +12,7 @@ import { afterEach, before, describe, test } from 'node:test';
 import { parseArgs } from 'node:util';
 import { installNode } from '../../dist/bench/other-node.js';
 import { withoutTimingWarnings } from '../../dist/test/docs/timing-warnings.js';
-import { FRAMEWORKS } from './frameworks.mjs';
+import { FRAMEWORKS, NEST_11 } from './frameworks.mjs';
 import { killCommands, Project } from './project.mjs';
 
 const NODE = '24.24.0';
@@ -140,6 +140,14 @@ function testNest(project) {
     assert.match(jest.output, /Tests: +1 passed/);
     assert.doesNotMatch(jest.output, /did not exit|holdfast:/);
     assert.ok(!existsSync(join(project.directory, '.holdfast')));
+  });
+
+  test("Jest passes with NestJS 11 and the page's setting, without ES modules", async () => {
+    await project.run(`${INSTALL} --legacy-peer-deps ${NEST_11.join(' ')}`);
+    const { text } = project.blocks.find(({ language }) => language === 'json');
+    project.edit('package.json', /"jest": ?\{/, `$&${text.trim().slice(1, -1)},`);
+    const jest = await project.run('jest --no-cache');
+    assert.match(jest.output, /Tests: +1 passed/);
   });
 }
 

@@ -32,6 +32,7 @@ export class Project {
     this.paths = [join(nodeHome, 'bin'), join(directory, 'node_modules/.bin'), process.env.PATH];
     const { page, files, manifest, start = (command) => command } = framework;
     const blocks = blocksOf(`docs/developers/how-to/${page}`);
+    this.blocks = blocks;
     for (const { text } of blocks) {
       const name = /^\/\/ (\S+)\n/.exec(text)?.[1];
       if (name !== undefined) this.append(name, forTest(text));
