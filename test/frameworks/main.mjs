@@ -1,7 +1,7 @@
 /**
  * `npm run test:frameworks [-- NAME ...] [--verbose] [--keep]`: installs the packed package into
  * real projects, which are made from the listings of their pages. The frameworks and their Node.js
- * come from the npm registry. `--verbose` shows each command's output, and `--keep` keeps the files.
+ * come from the npm registry. `--verbose` shows all output, and `--keep` keeps all files.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -102,7 +102,7 @@ class Command {
   /** Sends a signal as a terminal does. */
   signalGroup(name) {
     try {
-      process.kill(-this.#child.pid, name);
+      process.kill(-Number(this.#child.pid), name);
     } catch (error) {
       if (error.code !== 'ESRCH') throw error;
     }
