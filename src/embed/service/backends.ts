@@ -23,6 +23,8 @@ import { signOfProduction } from './variables.ts';
 
 const LOCAL_ID = 'local';
 const ANY_PORT = '127.0.0.1:0';
+/** All processes wait while a new holder replays the log, so that stays short. */
+const LOCAL_SNAPSHOT_ENTRIES = 5_000;
 const HANDSHAKE_MS = 8_000;
 
 /**
@@ -92,8 +94,9 @@ function asLocal(name: string, options: ServiceOptions, log: NodeLogger): Backen
     const remedy = 'leave it out. Replicas use memory by default, and tests have testService';
     throw new HoldfastError('invalid-argument', `store: processes cannot share memory: ${remedy}`);
   }
+  const settings = { snapshotEveryEntries: LOCAL_SNAPSHOT_ENTRIES, ...options.settings };
   const peers = { [LOCAL_ID]: options.advertise ?? listen };
-  const setup = { ...options, id: LOCAL_ID, clusterName: name, listen, peers, store };
+  const setup = { ...options, id: LOCAL_ID, clusterName: name, listen, peers, store, settings };
   const { stopTimeoutMs } = resolveOptions(setup).settings;
   const client = connectSettings({ ...clientOptions(name, options), endpoints: [listen] });
   const host: SharedStoreHost = {
