@@ -25,6 +25,7 @@ const AREAS = [
   'TREE',
   'SKIP',
   'BACKUP',
+  'AUTO',
   'LEVEL',
   'SRV',
   'API',

@@ -74,7 +74,17 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/wire',
     'src/gateways/http2',
   ],
+  'src/backups': [
+    'src/base',
+    'src/system',
+    'src/log-store',
+    'src/node',
+    'src/replica',
+    'src/protocol',
+    'src/registry',
+  ],
   'src/embed': [
+    'src/backups',
     'src/log-store',
     'src/replica',
     'src/base',

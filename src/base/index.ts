@@ -58,3 +58,4 @@ export * from './wrong-program.ts';
 export { SharedCall } from './shared-call.ts';
 export * from './growing-timeouts.ts';
 export * from './address-lists.ts';
+export * from './backup-status.ts';

@@ -22,6 +22,8 @@ export const STOP_STEP_MS = {
   closeSession: 1_000,
   /** A replica that holds no data waits for the leader to learn that it leaves. */
   leaveNotice: 1_000,
+  /** The final backup may outlast the hand-over. It takes the time of the last snapshot. */
+  finalBackup: 7_000,
   /** The node's clients read their last responses. */
   lastResponses: 1_000,
   /** The connections of the HTTP port end. */

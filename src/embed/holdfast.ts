@@ -1,6 +1,7 @@
 import { HoldfastError, optionNames, checkKnownOptions, type StopSettings } from '../base/index.ts';
 import type { RegistryOptions } from '../client/index.ts';
 import { registrySettings } from '../client/values/settings.ts';
+import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
 import { memberTls } from './embedded-node.ts';
 import { isEtcdOn } from './etcd-gateway.ts';
 import { exposureCheck, type SecretOptions } from './exposure.ts';
@@ -53,7 +54,10 @@ export interface StartOptions
 
 /** A node of the locking registry. */
 export interface RegistryNodeOptions
-  extends StartOptions, Pick<ServerOptions, 'limits' | 'serviceLimits' | 'machines' | 'audit'> {
+  extends
+    StartOptions,
+    AutoBackupOptions,
+    Pick<ServerOptions, 'limits' | 'serviceLimits' | 'machines' | 'audit'> {
   /** Options for this node's own `registry`. */
   readonly registry?: RegistryOptions;
   /**
@@ -143,6 +147,8 @@ const ofRegistry = {
   registry: true,
   machines: true,
   audit: true,
+  backups: true,
+  backupInterval: true,
   etcd: true,
   etcdVersion: true,
 } as const;
@@ -405,6 +411,7 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   exposureCheck(options, httpBinding(options.http, listen), log?.write)(listen);
   registrySettings(options.registry ?? {});
   resolveShutdown(options.shutdown);
+  checkBackupOptions(options);
   isEtcdOn(options.etcd);
   reportedEtcdVersion(options.etcdVersion);
   const { address, settings, serviceLimits } = resolved;

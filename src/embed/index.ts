@@ -9,6 +9,8 @@ export {
   type StateMachineNodeOptions,
 } from './holdfast.ts';
 export type { EmbeddedNode, WaitOptions } from './embedded-node.ts';
+export type { BackupStorage, StoredFile } from '../backups/index.ts';
+export type { AutoBackupOptions } from './backup-options.ts';
 export { backupStore, type StoreBackup, type StoreBackupOptions } from './backup-store.ts';
 export { restoreBackup, type RestoredBackup, type RestoreOptions } from './restore-backup.ts';
 export type { EtcdImport } from './restore-source.ts';

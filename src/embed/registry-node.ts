@@ -23,6 +23,8 @@ import type { OpenChannel } from '../protocol/index.ts';
 import type { HttpNode } from '../gateways/http/index.ts';
 import { renewable, type RenewableTls } from '../transport/index.ts';
 import type { LoginKeys } from '../wire/index.ts';
+import type { AutoBackups } from '../backups/index.ts';
+import { openBackups, type AutoBackupOptions } from './backup-options.ts';
 import { shownConfiguration } from './configuration.ts';
 import { NodeControls, type EmbeddedNode, type NodeContext, memberTls } from './embedded-node.ts';
 import { diagnosticsOf } from './diagnostics.ts';
@@ -86,7 +88,8 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
 const NOTHING_COMPARED: StateVerification = { index: 0, diverged: false, members: [] };
 
 export type RegistryNodeSetup = ServerOptions &
-  ListenerOptions & {
+  ListenerOptions &
+  AutoBackupOptions & {
     readonly registry?: RegistryOptions;
     readonly etcd?: boolean;
   };
@@ -100,6 +103,7 @@ export interface Listeners {
   readonly log: NodeLogger;
   readonly http: HttpListener;
   readonly etcd: EtcdApiServer | undefined;
+  readonly backups?: AutoBackups | undefined;
 }
 
 /** The callbacks and metrics that a replica passes to each node that it starts. */
@@ -136,11 +140,24 @@ export async function openListeners(
 
 export async function startRegistryNode(given: RegistryNodeSetup): Promise<ServedRegistry> {
   const log = new NodeLogger(given);
+  const backups = await openBackups(given, resolveOptions(given), log);
+  const started = startWithBackups(given, backups, log);
+  const close = (): void => backups?.close();
+  started.then(({ server }) => server.stopped).then(close, close);
+  return await started;
+}
+
+/** `startRegistryNode` with backups that the caller closes. */
+export async function startWithBackups(
+  given: RegistryNodeSetup,
+  backups: AutoBackups | undefined,
+  log: NodeLogger,
+): Promise<ServedRegistry> {
   const { serviceLimits } = resolveOptions(given);
   const tls = memberTls(given, log);
   const options = { ...given, ...(tls && { tls }) };
   const settings = registrySettings(options.registry ?? {});
-  const listeners = await openListeners(options, serviceLimits, log);
+  const listeners = { ...(await openListeners(options, serviceLimits, log)), backups };
   const { http: listener } = listeners;
   const served = await serveRegistry(options, settings, listeners).catch((error: unknown) => {
     listener.close();
@@ -155,7 +172,7 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
 export async function serveRegistry(
   options: RegistryNodeSetup,
   settings: RegistrySettings,
-  { tls, log, http: listener, etcd }: Listeners,
+  { tls, log, http: listener, etcd, backups }: Listeners,
   ofReplica?: ReplicaHooks,
 ): Promise<ServedRegistry> {
   const leaderships = new Leaderships(options.id);
@@ -171,6 +188,7 @@ export async function serveRegistry(
     onStarting: (node: RaftNode) => listener.starting(() => node.status().unhealthy),
     ...ofReplica,
   });
+  backups?.attach(server);
   void server.stopped.then(() => etcd?.close());
   const environment = options.environment ?? systemClientEnvironment;
   const { clusterName = '' } = options;

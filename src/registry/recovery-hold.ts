@@ -27,8 +27,11 @@ export interface HeldState {
   readonly holdMs: number;
 }
 
-/** Adds the hold to a survivor's state, before a seed is made of it. */
-export function beginHold(state: RegistryState): HeldState {
+/**
+ * Adds the hold to a survivor's state or to a backup's, before a seed is made of it.
+ * @param passedMs how long the lost cluster has been gone; Infinity if the state lacks no grant
+ */
+export function beginHold(state: RegistryState, passedMs = 0): HeldState {
   const { store } = state;
   const { revision, time } = store;
   // Waiters stay too: the writes that the survivor lacks may have granted them the lock.
@@ -55,7 +58,15 @@ export function beginHold(state: RegistryState): HeldState {
       store.put({ key, stored, session: NO_SESSION, expiresAt, node: latest.node });
     }
   }
-  store.put({ key: HOLD_KEY, stored: '', session: NO_SESSION, expiresAt: time + holdMs, node: '' });
+  holdMs = Math.max(0, holdMs - passedMs);
+  if (holdMs > 0)
+    store.put({
+      key: HOLD_KEY,
+      stored: '',
+      session: NO_SESSION,
+      expiresAt: time + holdMs,
+      node: '',
+    });
   state.commit();
   return { revision, time, date: state.dates.spans.length === 0 ? 0 : state.leaderClock, holdMs };
 }

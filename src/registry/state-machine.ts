@@ -228,8 +228,8 @@ export class RegistryStateMachine {
   }
 
   /** Prepares a survivor's state for `intoSeed`. No node may run on this machine. */
-  beginHold(): HeldState {
-    return beginHold(this.#current.state);
+  beginHold(passedMs?: number): HeldState {
+    return beginHold(this.#current.state, passedMs);
   }
 
   /** Like `beginAt` for the own state, which it consumes. A copy might not fit into the heap. */

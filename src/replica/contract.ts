@@ -1,5 +1,6 @@
 /** The dependencies of a replica, so that a simulation can provide them. */
-import type { Environment, JoinedCluster, OutdatedBy, RaftNode } from '../node/index.ts';
+import type { BackupStatus } from '../base/index.ts';
+import type { Environment, JoinedCluster, OutdatedBy, RaftNode, Survivor } from '../node/index.ts';
 import type { Offer, OfferResult } from '../transport/index.ts';
 
 export interface ReplicaSettings {
@@ -67,7 +68,37 @@ export interface HostedNode {
   stop(isRemoved: boolean): Promise<void>;
 }
 
+/** The end of a survivor's log. */
+export interface LogPosition {
+  readonly clusterId: string;
+  readonly term: number;
+  readonly index: number;
+}
+
+/** The automatic backups of a replica: see `src/backups`. */
+export interface ReplicaBackups {
+  /** Whether a new cluster would begin with data, as far as `bootstrapBlocker` has found out. */
+  readonly hasBackup: boolean;
+  /**
+   * Returns why this replica may not bootstrap: '' while it has only yet to claim the storage, and
+   * undefined once it has. Call it repeatedly.
+   * @param isDue whether nothing else prevents a bootstrap, so that it should claim
+   */
+  bootstrapBlocker(isDue: boolean): string | undefined;
+  /** Loads the newest backup, if that has more than a survivor, which may have no data. */
+  newerThan(
+    own: LogPosition | undefined,
+  ): Promise<{ machine: Survivor['machine']; file: { readonly index: number } } | undefined>;
+  /** Makes this replica's node reject writes whenever it leads, or accept them again. */
+  seal(isSealed: boolean): void;
+  /** Saves the state of a sealed node. It retries until the signal aborts, and then rejects. */
+  saveLast(isFinal: boolean, signal: AbortSignal): Promise<void>;
+  status(): BackupStatus | undefined;
+  close(): void;
+}
+
 export interface ReplicaHost {
+  readonly backups?: ReplicaBackups | undefined;
   readonly environment: Environment;
   /** The addresses of all replicas, as far as discovery knows them. */
   discover(): Promise<readonly string[]>;

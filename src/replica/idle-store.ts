@@ -2,7 +2,7 @@ import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, Survivor } from '../node/index.ts';
 import { isSeed, restoreFrom } from '../node/index.ts';
-import type { StoreEdit } from './contract.ts';
+import type { ReplicaBackups, StoreEdit } from './contract.ts';
 import { partnersOf } from './recovery-rule.ts';
 import { markAsSpare, membershipsOf } from './stored-member.ts';
 
@@ -12,6 +12,7 @@ export interface StoreOwner {
   readonly address: string;
   readonly clusterName: string;
   readonly skipEntries?: readonly string[] | undefined;
+  readonly backups?: ReplicaBackups | undefined;
   /** Returns an empty state machine of the kind that the replica's nodes run. */
   readonly newMachine: () => {
     readonly machine: Survivor['machine'];
@@ -72,8 +73,21 @@ export class IdleStore {
   }
 
   async #recover(recovered: RecoveredLog, clusterId: string, owner: StoreOwner): Promise<void> {
-    const { machine, notes } = owner.newMachine();
     const membership = membershipsOf(recovered).at(-1);
+    const term = recovered.termRuns.at(-1)?.term ?? recovered.snapshot?.term ?? 0;
+    const hasLog = membership !== undefined && !isSeed(membership);
+    const position = hasLog ? { clusterId, term, index: recovered.lastIndex } : undefined;
+    const backup = await owner.backups?.newerThan(position);
+    const machine = backup?.machine ?? (await this.#load(membership, owner));
+    const lastIndex = Math.max(recovered.lastIndex, backup?.file.index ?? 0);
+    const { id, address, clusterName } = owner;
+    const own = { id: id as NodeId, member: { address, storeId: recovered.storeId }, machine };
+    const old = { clusterName, clusterId, membership, lastIndex };
+    await beginSuccessor(this.#store, { ...own, ...old }, this.#environment);
+  }
+
+  async #load(membership: Survivor['membership'], owner: StoreOwner): Promise<Survivor['machine']> {
+    const { machine, notes } = owner.newMachine();
     if (membership !== undefined && isSeed(membership)) {
       await restoreFrom(this.#store, machine, this.#environment);
     } else if (membership !== undefined) {
@@ -82,9 +96,6 @@ export class IdleStore {
       this.#isOpen = true;
       await replayStore(this.#store, machine, this.#environment, notes, owner.skipEntries);
     }
-    const { id, address, clusterName } = owner;
-    const own = { id: id as NodeId, member: { address, storeId: recovered.storeId }, machine };
-    const old = { clusterName, clusterId, membership, lastIndex: recovered.lastIndex };
-    await beginSuccessor(this.#store, { ...own, ...old }, this.#environment);
+    return machine;
   }
 }

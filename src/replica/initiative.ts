@@ -4,7 +4,7 @@ import type { OfferResponse, Stance } from '../transport/index.ts';
 import type { Affiliation } from './affiliation.ts';
 import { bootstrapBlocker, evidenceGap, SETTLE_MS, slackMsOf } from './bootstrap-rule.ts';
 import type { BootstrapView } from './bootstrap-rule.ts';
-import type { ReplicaSettings } from './contract.ts';
+import type { ReplicaBackups, ReplicaSettings } from './contract.ts';
 import { Absence, Abstention } from './doubts.ts';
 import type { Search } from './leader-search.ts';
 import { isVacant } from './neighbors.ts';
@@ -25,6 +25,7 @@ export interface InitiativeParts {
   readonly slot: NodeSlot;
   readonly search: Search;
   readonly cluster: Affiliation;
+  readonly backups: ReplicaBackups | undefined;
 }
 
 export class Initiative {
@@ -46,6 +47,11 @@ export class Initiative {
     return this.#parts.environment.now();
   }
 
+  /** The option `create` is about an empty cluster, and not one from a backup. */
+  get #mayCreate(): boolean {
+    return this.#parts.cluster.mayCreate || this.#parts.backups?.hasBackup === true;
+  }
+
   tick(hasLeader: boolean): void {
     this.#absence.tick(this.#nowMs, hasLeader);
     if (hasLeader) [this.#unblockedSinceMs, this.#ledAtMs] = [Infinity, this.#nowMs];
@@ -53,9 +59,9 @@ export class Initiative {
 
   /** What the other replicas may expect of this one. */
   intent(): Pick<OfferResponse, 'mayCreate' | 'stance'> {
-    const { hasCluster, mayCreate } = this.#parts.cluster;
+    const { hasCluster } = this.#parts.cluster;
     const abstains = this.#abstention.abstains(this.#nowMs);
-    if (!hasCluster) return { mayCreate: mayCreate && !abstains };
+    if (!hasCluster) return { mayCreate: this.#mayCreate && !abstains };
     const stance = this.#stance();
     return { stance: abstains && stance !== 'manual' ? 'abstains' : stance };
   }
@@ -76,7 +82,12 @@ export class Initiative {
     // On one machine each replica listens before it asks all others, so one of any two sees the
     // other at once.
     const isCertain = view.expected !== undefined || isAlone;
-    if (this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS + view.slackMs)) {
+    const isDue = this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS + view.slackMs);
+    const reason = this.#parts.backups?.bootstrapBlocker(isDue);
+    const isMinor = blocker?.type === 'yields' || blocker?.type === 'may-not-create';
+    if (reason && (blocker === undefined || isMinor)) return { type: 'backups', reason };
+    if (isDue && reason === undefined) {
+      this.#unblockedSinceMs = Infinity;
       this.#parts.slot.start({ type: 'bootstrap' });
       this.#warnOfVacancies(view);
     }
@@ -115,6 +126,7 @@ export class Initiative {
   /** @param stance that for which the survivors have chosen this replica */
   #goOnAlone(stance: Stance | undefined): void {
     const { slot, cluster, environment } = this.#parts;
+    this.#unblockedSinceMs = Infinity;
     if (stance === 'recovers') return cluster.recover('a majority of the voters is gone');
     if (!slot.rewrite({ type: 'soleVoter' })) return;
     const text =
@@ -165,12 +177,12 @@ export class Initiative {
   }
 
   #view(): BootstrapView {
-    const { settings, search, cluster } = this.#parts;
+    const { settings, search } = this.#parts;
     const { id, address, fixedList, vacantAfterMs } = settings;
     return {
       id,
       address,
-      mayCreate: cluster.mayCreate,
+      mayCreate: this.#mayCreate,
       discovered: search.listing.discovered,
       listsCluster: (clusterId) => search.listsCluster(clusterId),
       expected: fixedList?.expected,
@@ -184,8 +196,6 @@ export class Initiative {
   #isUnblocked(blocker: Wait | undefined, forMs: number): boolean {
     const nowMs = this.#nowMs;
     this.#unblockedSinceMs = blocker ? Infinity : Math.min(this.#unblockedSinceMs, nowMs);
-    if (nowMs - this.#unblockedSinceMs < forMs) return false;
-    this.#unblockedSinceMs = Infinity;
-    return true;
+    return nowMs - this.#unblockedSinceMs >= forMs;
   }
 }

@@ -16,7 +16,8 @@ export class NodeSlot {
   /** The cluster that the store records while it has no data. */
   #remembered = '';
   #isJoining = false;
-  #isClosed = false;
+  /** Defined once the slot is closed for good. */
+  #closing: Promise<void> | undefined;
 
   constructor(host: ReplicaHost, failed: (error: unknown) => void) {
     this.#host = host;
@@ -37,7 +38,7 @@ export class NodeSlot {
   }
 
   start(start: NodeStart): void {
-    if (!this.isEmpty || this.#isClosed) return;
+    if (!this.isEmpty || this.#closing) return;
     this.#remembered = '';
     this.#isJoining = start.type === 'join';
     this.#node = this.#host.startNode(start);
@@ -84,7 +85,7 @@ export class NodeSlot {
    */
   remember(clusterId: string): boolean {
     if (this.#node !== undefined || this.#remembered === clusterId) return true;
-    if (this.isEmpty && !this.#isClosed) this.#changing = this.#remember(clusterId);
+    if (this.isEmpty && !this.#closing) this.#changing = this.#remember(clusterId);
     return false;
   }
 
@@ -103,7 +104,7 @@ export class NodeSlot {
    * nothing, while another change is in progress.
    */
   rewrite(edit: StoreEdit): boolean {
-    if (this.#changing !== undefined || this.#isClosed) return false;
+    if (this.#changing !== undefined || this.#closing) return false;
     const node = this.#node;
     this.#node = undefined;
     this.#isRewriting = true;
@@ -122,7 +123,7 @@ export class NodeSlot {
 
   /** Stops the node if one runs, and empties the store whatever it holds. */
   discard(): boolean {
-    if (this.#changing !== undefined || this.#isClosed) return false;
+    if (this.#changing !== undefined || this.#closing) return false;
     const node = this.#node;
     this.#node = undefined;
     this.#changing = this.#drop(node, Infinity).catch(this.#failed);
@@ -130,9 +131,9 @@ export class NodeSlot {
   }
 
   /** Stops the node, and keeps its store. */
-  async close(isRemoved: boolean): Promise<void> {
-    this.#isClosed = true;
-    await this.#changing;
-    await this.#node?.stop(isRemoved);
+  close(isRemoved: boolean): Promise<void> {
+    return (this.#closing ??= Promise.resolve(this.#changing).then(() =>
+      this.#node?.stop(isRemoved),
+    ));
   }
 }

@@ -69,6 +69,13 @@ export class Notices {
     this.#environment.log('warn', line);
   }
 
+  finalBackupFailed(): void {
+    const line =
+      'all replicas stop, but no final backup was saved in time: only their stores have the ' +
+      'writes since the last backup. Check the storage of backups, or raise handOver';
+    this.#environment.log('error', line);
+  }
+
   repeat(level: LogLevel, line: string): void {
     this.#log(level, REPEAT_MS, level, line);
   }

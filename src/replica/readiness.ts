@@ -8,8 +8,8 @@ export type ClusterProblem = 'unlisted' | 'several' | 'rejects';
 export type Wait =
   | { readonly type: 'searching' | 'surveying' | 'bootstrapping' | 'recording' | 'may-not-create' }
   | { readonly type: 'abstains' }
-  /** The leader sends its reason as a sentence. */
-  | { readonly type: 'placing' | 'discovery-fails'; readonly reason: string }
+  /** The leader and the backups give their reasons as sentences. */
+  | { readonly type: 'placing' | 'backups' | 'discovery-fails'; readonly reason: string }
   | { readonly type: 'leaderless'; readonly clusterId: string; readonly outage: Outage }
   | { readonly type: 'restored' | 'outlived' | 'copy'; readonly address: string }
   | { readonly type: 'unlisted' | 'yields'; readonly address: string }
@@ -84,6 +84,7 @@ export function waitsFor(wait: Readiness): string {
         'no cluster was found, and the option `create` does not allow a new one: for a first ' +
         `deploy, set it to a date in the near future. If a cluster existed, see ${RUNBOOK}`
       );
+    case 'backups':
     case 'placing':
       return wait.reason;
     case 'discovery-fails':

@@ -14,6 +14,7 @@ import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
 import { Affiliation, supersededError } from './affiliation.ts';
 import { SETTLE_MS } from './bootstrap-rule.ts';
+import { Closing } from './closing.ts';
 import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { Initiative } from './initiative.ts';
 import { NodeSlot } from './node-slot.ts';
@@ -60,6 +61,8 @@ export class Replica {
   readonly #notices: Notices;
   readonly #cluster: Affiliation;
   readonly #initiative: Initiative;
+  /** Undefined without backups. */
+  readonly #closing: Closing | undefined;
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
@@ -82,7 +85,8 @@ export class Replica {
       responded: (response) => this.#responded(response),
       progressed: () => this.#tick(),
     });
-    const { environment } = host;
+    const { environment, backups } = host;
+    this.#closing = backups && new Closing(backups, environment);
     const parts = { settings, environment, slot: this.#slot, search: this.#search };
     this.#cluster = new Affiliation({
       ...parts,
@@ -91,7 +95,7 @@ export class Replica {
         this.#end(supersededError(by, reason), true, { type: 'outdated', by });
       },
     });
-    this.#initiative = new Initiative({ ...parts, cluster: this.#cluster });
+    this.#initiative = new Initiative({ ...parts, cluster: this.#cluster, backups });
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
     });
@@ -129,7 +133,8 @@ export class Replica {
       role: this.#slot.raft === undefined ? 'spare' : asMember,
       zone,
       waitsFor: waitsFor(this.#phase.readiness),
-      otherCluster: this.#notices.otherCluster,
+      otherCluster:
+        this.#notices.otherCluster || (this.#host.backups?.status()?.otherCluster ?? ''),
       wantedVoters: this.#placement?.wantedVoters ?? voters,
       replicas,
       ...recoveryIn(this.clusterId),
@@ -185,7 +190,12 @@ export class Replica {
       if (listed === 'no') return { known };
       if (!this.#search.listsSender(offer)) return { known, listsSender: false };
     }
-    return { known, placement: autopilot?.place(offer) };
+    this.#closing?.noteOffer(offer);
+    const closing = this.#closing?.step;
+    // After the final backup, a new replica belongs to the next cluster.
+    if (closing === 'saved' && offer.state === 'up') return { known };
+    const placement = autopilot?.place(offer);
+    return { known, placement: placement && closing ? { ...placement, closing } : placement };
   }
 
   /**
@@ -201,7 +211,13 @@ export class Replica {
    * ends after `handOverMs` at the latest.
    */
   leave(handOverMs: number): void {
-    if (!this.#beginHandOver('leave', handOverMs)) return;
+    const { type, handOver } = this.#phase;
+    const nowMs = this.#host.environment.now();
+    const hasRunOut = type === 'draining' && nowMs >= handOver.sinceMs + handOver.forMs - 1;
+    this.#closing?.drained();
+    const isShorter = this.#beginHandOver('leave', handOverMs);
+    // A drain that has used up the time must not cost the final backup.
+    if (!isShorter || (hasRunOut && this.#closing !== undefined)) return;
     // Without time to hand over, send no `leaving` offer: it would start a membership change, which
     // may not finish without this replica.
     if (handOverMs === 0) this.#end(undefined);
@@ -260,6 +276,7 @@ export class Replica {
       address,
       zone,
       state,
+      ...(leaving && this.#closing?.offered(leaving)),
       ...versions,
       clusterId: this.clusterId,
       uptimeMs: nowMs - this.#startedAtMs,
@@ -298,6 +315,9 @@ export class Replica {
     } else {
       const replicas = (own?.replicas() ?? []).map(({ address }) => address);
       this.#search.scan(replicas, this.#phase.handOver !== undefined);
+      const { handOver } = this.#phase;
+      const isAlone = handOver !== undefined && this.#isAlone(handOver.sinceMs);
+      this.#closing?.lead(this.#offer(), own?.replicas() ?? [], isAlone);
       this.#placed(placement, this.clusterId);
     }
     const survey = this.#cluster.isSurveying ? this.#cluster.survey() : undefined;
@@ -309,6 +329,8 @@ export class Replica {
     if (wait !== undefined && phase.type === 'ready')
       this.#notices.lacksLeader(waitsFor(wait), nowMs - (this.#leaderlessSinceMs ?? nowMs));
     if (phase.type === 'leaving') this.#endIfDue(phase.handOver);
+    // The next cluster may begin, so this one must renew no session of a program that drains.
+    else if (this.#closing?.isOver === true) void this.#slot.close(false).catch(() => undefined);
     else if (phase.type === 'waiting') this.#wait(wait);
     else if (phase.type === 'ready' && !this.#cluster.isSurveying)
       this.#slot.remember(this.clusterId);
@@ -318,6 +340,7 @@ export class Replica {
     const { placement, clusterId } = response;
     if (this.#hasEnded || !this.#cluster.meet(response) || placement === undefined) return false;
     this.#cluster.resume();
+    this.#closing?.follow(this.#phase.handOver && placement.closing);
     this.#placed(placement, clusterId);
     return true;
   }
@@ -400,17 +423,21 @@ export class Replica {
     return wait;
   }
 
-  #endIfDue({ sinceMs, forMs }: HandOver): void {
+  #endIfDue(handOver: HandOver): void {
+    const { sinceMs, forMs } = handOver;
     const passedMs = this.#host.environment.now() - sinceMs;
-    const { hasData } = this.#cluster;
+    const [{ hasData }, closing] = [this.#cluster, this.#closing];
+    if (closing?.isOver === true) return this.#end(undefined);
     const noticeMs = this.#search.leader ? STOP_STEP_MS.leaveNotice : 0;
-    const limitMs = hasData ? forMs : Math.min(forMs, noticeMs);
-    const isAlone = this.#hadOthersAtMs < sinceMs - LEFT_TOGETHER_MS && this.#isAlone(sinceMs);
-    if (passedMs < limitMs && !this.#hasFixedLeader && !isAlone) {
-      if (hasData) this.#notices.handsOver(passedMs, forMs);
+    const withDataMs = closing?.limitMs(handOver, closing.step) ?? forMs;
+    const limitMs = hasData ? withDataMs : Math.min(forMs, noticeMs);
+    const wasAlone = closing === undefined && this.#hadOthersAtMs < sinceMs - LEFT_TOGETHER_MS;
+    if (passedMs < limitMs && !this.#hasFixedLeader && !(wasAlone && this.#isAlone(sinceMs))) {
+      if (hasData && closing === undefined) this.#notices.handsOver(passedMs, forMs);
       return;
     }
-    if (hasData && passedMs >= forMs) this.#notices.handOverFailed(forMs);
+    if (hasData && closing?.step === 'sealed') this.#notices.finalBackupFailed();
+    else if (hasData && passedMs >= forMs) this.#notices.handOverFailed(forMs);
     this.#end(undefined);
   }
 
@@ -418,6 +445,7 @@ export class Replica {
   #end(why: HoldfastError | undefined, isRemoved = false, edit?: StoreEdit): void {
     if (this.#hasEnded) return;
     this.#on({ type: 'end' });
+    this.#closing?.end();
     this.#cancelTimer();
     const settle = (): void => {
       this.#settleReady(

@@ -26,6 +26,8 @@ const offerSchema = z.object({
   uptimeMs: count,
   readyMs: count.optional(),
   state: z.enum(['up', 'leaving', 'late']),
+  stop: z.enum(['draining', 'due']).optional(),
+  isSealed: z.boolean().optional(),
   isFilled: z.boolean(),
   hasStoreFailed: z.boolean().optional(),
   release: name,
@@ -60,6 +62,7 @@ const responseSchema = z.object({
       lacks: reason,
       lacksMemory: z.boolean().optional(),
       wantedVoters: z.int().positive(),
+      closing: z.enum(['sealed', 'saved']).optional(),
       keepsVote: z.boolean().optional(),
     })
     .optional(),

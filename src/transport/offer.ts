@@ -26,6 +26,13 @@ export interface Offer {
    * hand-over has passed.
    */
   readonly state: 'up' | 'leaving' | 'late';
+  /**
+   * Of a leaving replica with backups. `draining`: its program still makes calls. `due`: it is
+   * about to end, so a final backup cannot wait.
+   */
+  readonly stop?: 'draining' | 'due' | undefined;
+  /** Whether the replica has followed `Placement.closing`. */
+  readonly isSealed?: boolean | undefined;
   /** Whether the replica runs a node that has caught up with the committed log. */
   readonly isFilled: boolean;
   /** Whether the replica's node cannot write to its store, as with a full disk. */
@@ -62,6 +69,8 @@ export interface Placement {
   readonly wantedVoters: number;
   /** Whether the replica, which is leaving, may end now although it stays a voter. */
   readonly keepsVote?: boolean | undefined;
+  /** All replicas stop. `sealed`: none may accept a write. `saved`: the final backup exists. */
+  readonly closing?: 'sealed' | 'saved' | undefined;
 }
 
 /** An address at which a replica may run. */

@@ -102,6 +102,7 @@ test('[REPLICA-120] each wait has a sentence of its own, and only readiness has 
     recording: 0,
     'may-not-create': 0,
     placing: 0,
+    backups: 0,
     'discovery-fails': 0,
     leaderless: 0,
     abstains: 0,
@@ -115,7 +116,9 @@ test('[REPLICA-120] each wait has a sentence of its own, and only readiness has 
     silent: 0,
     'cluster-exists': 0,
   };
-  const waits = Object.keys(types).map((type) => ({ type, ...fields, ...lists }) as Wait);
+  const waits = Object.keys(types).map(
+    (type) => ({ type, ...fields, ...lists, ...(type === 'backups' && { reason: 'b' }) }) as Wait,
+  );
   const sentences = new Set(waits.map(waitsFor));
   assert.equal(sentences.size, waits.length);
   assert.equal(waitsFor(READY), '');

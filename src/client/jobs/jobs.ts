@@ -38,6 +38,8 @@ export class ClientJobs implements Jobs {
   readonly worker: JobWorker;
   /** Whether the nodes' disks go away with their processes. */
   isEphemeral = false;
+  /** Whether the cluster saves backups, which outlast its nodes. */
+  hasBackups = false;
   /** Whether a second handler for a name replaces the first, as in a reloaded module. */
   replacesHandlers = false;
   readonly #host: JobsHost;
@@ -226,9 +228,10 @@ export class ClientJobs implements Jobs {
     const warn = (isLost: boolean): void => {
       const fact = `the waiting jobs of ${queue} and other queues are lost if all nodes stop`;
       const remedy =
-        'To keep them, give each node a lasting disk: HOLDFAST_DATA for a service, or a `store` ' +
-        'like FileLogStore';
-      if (isLost || this.isEphemeral) this.#host.environment.warn?.(`${fact}. ${remedy}`);
+        'To keep them, set `backups` (HOLDFAST_BACKUPS), or give each node a `store` on a ' +
+        'lasting disk, like FileLogStore (HOLDFAST_DATA)';
+      if ((isLost || this.isEphemeral) && !this.hasBackups)
+        this.#host.environment.warn?.(`${fact}. ${remedy}`);
     };
     this.#host.isInMemory().then(warn, () => (this.#hasCheckedStore = false));
   }

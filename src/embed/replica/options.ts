@@ -56,7 +56,10 @@ export type ReplicaSetup = DiscoveryOptions & Omit<RegistryNodeSetup, 'id' | 'pe
 
 export interface ResolvedDiscovery {
   /** The node's settings and limits, validated before the replica has an id and an address. */
-  readonly node: Pick<ResolvedOptions, 'settings' | 'serviceLimits'>;
+  readonly node: Pick<
+    ResolvedOptions,
+    'settings' | 'serviceLimits' | 'clusterName' | 'limits' | 'machines'
+  >;
   readonly discovery: Discovery;
   readonly fixedList: FixedList | undefined;
   readonly isEphemeral: boolean;

@@ -19,6 +19,7 @@ import { IdleStore, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { onAbort, systemTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
+import { openBackups } from '../backup-options.ts';
 import { ClientNode } from '../client-node.ts';
 import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
 import { LocalMachines } from '../local-machines.ts';
@@ -44,6 +45,7 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
   const environment = systemEnvironment(log);
   const tls = replicaTls(given, log);
   const idle = new IdleStore(given.store, environment);
+  const backups = await openBackups(given, discovery.node, log);
   let node: ReplicaNode | undefined;
   let ignoreAbort: (() => void) | undefined;
   try {
@@ -52,7 +54,10 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
     const id = stored.id ?? newId(environment);
     const common = { ...given, id, peers: {}, listen: given.listen ?? '', ...(tls && { tls }) };
     // Open the HTTP port first: the probes must not depend on discovery.
-    const listeners = await openListeners(common, discovery.node.serviceLimits, log);
+    const listeners = {
+      ...(await openListeners(common, discovery.node.serviceLimits, log)),
+      backups,
+    };
     const around = { discovery, environment, listeners, idle, stored };
     const search = { discovery: discovery.discovery, environment, http: listeners.http };
     node = await openAtOwnAddress(given, search, async (own) => {
@@ -71,6 +76,7 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
     return node;
   } catch (error) {
     await node?.stop();
+    backups?.close();
     await idle.release();
     throw startError(error, signal);
   } finally {
@@ -132,6 +138,7 @@ class ReplicaNode extends ClientNode {
       tls: this.#listeners.tls,
       registry: this.#settings,
     });
+    this.jobs.hasBackups = this.#listeners.backups !== undefined;
     this.jobs.isEphemeral = this.#discovery.isEphemeral;
     await this.#checkAccess(client);
   }

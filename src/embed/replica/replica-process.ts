@@ -78,6 +78,7 @@ export class ReplicaProcess {
     });
     this.replica = new Replica(this.#settings(), {
       environment,
+      backups: listeners.backups,
       discover: options.discovery.discovery,
       send: (address, offer, done) => this.#offers.send(address, offer, done),
       startNode: (start) => this.#startNode(start),
@@ -190,10 +191,17 @@ export class ReplicaProcess {
 
   #owner(): StoreOwner {
     const { id, address, clusterName } = this.resolved;
-    const { environment, node } = this.#options;
+    const { environment, node, listeners } = this.#options;
     const newMachine = (): ReturnType<StoreOwner['newMachine']> =>
       replayingInto(emptyRegistry(this.resolved), environment);
-    return { id, address, clusterName, skipEntries: node.skipEntries, newMachine };
+    return {
+      id,
+      address,
+      clusterName,
+      skipEntries: node.skipEntries,
+      newMachine,
+      backups: listeners.backups,
+    };
   }
 
   #spareReport(): StatusReport {
@@ -235,6 +243,7 @@ export class ReplicaProcess {
         if (isRemoved) await served?.stopRemoved();
         else await served?.node.stop();
         this.#raft = undefined;
+        this.#options.listeners.backups?.attach(undefined);
         this.#show(undefined);
       },
     };
@@ -258,7 +267,12 @@ export class ReplicaProcess {
     const { node, registry, listeners, discovery, environment, idle } = this.#options;
     const isNew = start.type === 'bootstrap';
     await idle.release();
-    if (isNew) await this.#writeSeed();
+    const isRestored = isNew && (await listeners.backups?.writeSeed(node.store, node.id)) === true;
+    if (isNew && !isRestored) await this.#writeSeed();
+    if (isRestored && discovery.restore !== undefined) {
+      const remedy = 'To begin from that file, give `backups` a new address';
+      environment.log('warn', `\`restore\` is ignored, since there are backups. ${remedy}`);
+    }
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
     const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {
       onStarting,
@@ -274,7 +288,7 @@ export class ReplicaProcess {
       },
     });
     this.#show(served);
-    if (isNew) {
+    if (isNew && !isRestored) {
       const state = discovery.restore === undefined ? 'with no data' : 'from the backup';
       const text = `no cluster was found, so this replica has bootstrapped a new one ${state}`;
       const remedy = 'If that is unexpected, see docs/operators/runbooks/lost-replicas.md';

@@ -37,6 +37,7 @@ export interface Backend {
   readonly description: string;
   /** Whether the data are gone once all processes have ended. */
   readonly isEphemeral: boolean;
+  readonly hasBackups?: boolean;
   readonly stop: StopSettings;
   /** Resolves when calls can be served. Leaves nothing open if it rejects. */
   readonly open: (events: BackendEvents) => Promise<OpenBackend>;

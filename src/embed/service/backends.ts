@@ -1,6 +1,7 @@
 /** The three things that the environment can make of a service's process. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import type { AutoBackups } from '../../backups/index.ts';
 import { HoldfastError } from '../../base/index.ts';
 import { connect, endpointsOf, routeOf } from '../../client/connect.ts';
 import { systemClientEnvironment, type ConnectOptions } from '../../client/index.ts';
@@ -9,15 +10,17 @@ import { connectSettings } from '../../client/values/settings.ts';
 import { checkStoreKind, STORE_MARKER, STORE_NAMES } from '../../log-store/data-directory.ts';
 import { dataDirectoryError, makeDirectory } from '../../log-store/directory.ts';
 import { FileLogStore, lockDirectory, MemoryLogStore } from '../../log-store/index.ts';
-import type { NodeLogger } from '../../node/index.ts';
+import { NodeLogger, systemEnvironment } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
-import { startRegistryNode } from '../registry-node.ts';
+import { openBackups } from '../backup-options.ts';
+import { startWithBackups } from '../registry-node.ts';
 import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import { startReplica } from '../replica/replica-node.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
 import { holderFolder, projectData, readHolder, writeHolder } from './holder-file.ts';
+import { openWithBackups, restoreIfEmpty } from './local-backups.ts';
 import { openSharedStore, type SharedStoreHost, type StoreLock } from './shared-store.ts';
 import { signOfProduction } from './variables.ts';
 
@@ -67,6 +70,7 @@ function asReplica(name: string, options: ServiceOptions): Backend {
     mode: 'replica',
     description: `is one of the replicas${others}, with its data in ${place}`,
     isEphemeral,
+    hasBackups: options.backups !== undefined,
     stop: { handOverMs, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     async open({ signal, hosts }) {
       const node = await startReplica({ ...setup, signal }).catch(withRemedyForScripts);
@@ -97,7 +101,9 @@ function asLocal(name: string, options: ServiceOptions, log: NodeLogger): Backen
   const settings = { snapshotEveryEntries: LOCAL_SNAPSHOT_ENTRIES, ...options.settings };
   const peers = { [LOCAL_ID]: options.advertise ?? listen };
   const setup = { ...options, id: LOCAL_ID, clusterName: name, listen, peers, store, settings };
-  const { stopTimeoutMs } = resolveOptions(setup).settings;
+  const resolved = resolveOptions(setup);
+  const { stopTimeoutMs } = resolved.settings;
+  let backups: AutoBackups | undefined;
   const client = connectSettings({ ...clientOptions(name, options), endpoints: [listen] });
   const host: SharedStoreHost = {
     name,
@@ -109,7 +115,10 @@ function asLocal(name: string, options: ServiceOptions, log: NodeLogger): Backen
     holder: () => readHolder(path),
     dial: ({ address, clusterId }, events) =>
       endpointsOf(client, new ClusterPin(clusterId), HANDSHAKE_MS)(address, events),
-    startNode: async (signal) => (await startRegistryNode({ ...setup, signal })).node,
+    async startNode(signal) {
+      if (backups) await restoreIfEmpty(backups, { ...setup, signal }, systemEnvironment(log));
+      return (await startWithBackups({ ...setup, signal }, backups, new NodeLogger(setup))).node;
+    },
   };
   return {
     mode: 'local',
@@ -118,7 +127,10 @@ function asLocal(name: string, options: ServiceOptions, log: NodeLogger): Backen
     stop: { handOverMs: undefined, stopTimeoutMs },
     async open(events) {
       if (options.data === undefined) createInProject(path, log);
-      return await openSharedStore(host, events);
+      backups = await openBackups(options, resolved, log);
+      return await (backups
+        ? openWithBackups(host, events, backups)
+        : openSharedStore(host, events));
     },
   };
 }

@@ -174,6 +174,7 @@ export class Service implements HoldfastService {
     });
     const started = { mode: backend.mode, opened, stopper };
     this.#phase = { type: 'running', ...started };
+    this.jobs.hasBackups = backend.hasBackups === true;
     this.jobs.isEphemeral = backend.isEphemeral;
     this.jobs.worker.node = opened.nodeId ?? '';
     this.#link.attach(opened.link);

@@ -13,6 +13,8 @@ const READERS = {
   discover: [(text) => (text === 'local' ? text : parseDiscover(text))],
   endpoints: [parseAddresses],
   data: [asText],
+  backups: [asText],
+  backupInterval: [asText],
   listen: [asText],
   advertise: [asText],
   zone: [asText],

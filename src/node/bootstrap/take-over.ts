@@ -13,7 +13,7 @@ import { newClusterId } from './shared-settings.ts';
  * A recovered cluster begins at least this far above the survivor's last index and revision, in
  * case they are ahead of the clock. It must exceed the number of writes that the survivor lacks.
  */
-const LOST_WRITES = 10_000_000;
+export const LOST_WRITES = 10_000_000;
 
 /**
  * Appends a membership whose only voter is this node. The cluster goes on with its id, sessions and

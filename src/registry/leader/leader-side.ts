@@ -1,5 +1,5 @@
 import { encodeCommand, expiresSessions, BARE_HEADER } from '../schema/codec/command.ts';
-import { supports, type HoldfastError } from '../../base/index.ts';
+import { HoldfastError, supports } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
 import { JOBS, type VoterView } from '../schema/job-types.ts';
 import { REGISTRY } from '../machine-digests.ts';
@@ -50,6 +50,8 @@ const RECHECK_MS = 100;
 export class RegistryLeaderSide {
   readonly leases: SessionLeases;
   readonly machines: MachineTasks;
+  /** Whether clients' commands are rejected, since the final backup would lack them. */
+  isSealed = false;
   /** Returns the current state, which a snapshot restore replaces. */
   readonly #state: () => RegistryState;
   readonly #configured: Partial<RegistryLimits>;
@@ -210,6 +212,9 @@ export class RegistryLeaderSide {
    * a follower's machine may have diverged while the leader's has not.
    */
   reject(command: Uint8Array, isLeader = true): HoldfastError | undefined {
+    if (this.isSealed && isLeader) {
+      return new HoldfastError('stopped', 'all replicas are stopping: retry once new ones run');
+    }
     return checkServed(this.#state(), command, isLeader);
   }
 

@@ -1,0 +1,37 @@
+/** Packs backups on their way to a storage. A simulation does without, since zlib has threads. */
+import { pipeline, type Transform } from 'node:stream';
+import { createGunzip, createGzip } from 'node:zlib';
+import { HoldfastError, KIB, messageOf } from '../base/index.ts';
+import type { BackupStorage } from './storage.ts';
+
+const chunkSize = 256 * KIB;
+
+/** Returns a storage that packs and unpacks the files whose names end in `.gz`. */
+export function withGzip(storage: BackupStorage): BackupStorage {
+  return {
+    address: storage.address,
+    list: (signal) => storage.list(signal),
+    create: (name, bytes, signal) => storage.create(name, bytes, signal),
+    delete: (name, signal) => storage.delete(name, signal),
+    read: (name, signal) =>
+      through(name, storage.read(name, signal), () => createGunzip({ chunkSize })),
+    write(name, chunks, signal) {
+      const packed = through(name, chunks, () => createGzip({ level: 1, chunkSize }));
+      return storage.write(name, packed, signal);
+    },
+  };
+}
+
+async function* through(
+  name: string,
+  chunks: AsyncIterable<Uint8Array>,
+  zlib: () => Transform,
+): AsyncGenerator<Uint8Array> {
+  try {
+    // The iteration gets every error, since `pipeline` destroys the stream with it.
+    yield* name.endsWith('.gz') ? pipeline(chunks, zlib(), () => undefined) : chunks;
+  } catch (cause) {
+    if (!['Z_BUF_ERROR', 'Z_DATA_ERROR'].includes(Object(cause).code)) throw cause;
+    throw new HoldfastError('corrupt-data', `invalid gzip: ${messageOf(cause)}`, { cause });
+  }
+}

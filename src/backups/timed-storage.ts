@@ -1,0 +1,103 @@
+/** Calls a storage with deadlines, also one that hangs and ignores its signal. */
+import { HoldfastError } from '../base/index.ts';
+import type { Environment } from '../node/index.ts';
+import { onAbort } from '../system/index.ts';
+import { catalogOf, type Catalog } from './catalog.ts';
+import type { BackupStorage } from './storage.ts';
+
+/** A call gets three times as long as the last one took, within these bounds. */
+const [MIN_CALL_MS, MAX_CALL_MS] = [3_000, 20_000];
+/** A backup's transfer is given up after this long without progress. */
+export const STALL_MS = 60_000;
+
+export class TimedStorage {
+  readonly address: string;
+  readonly #storage: BackupStorage;
+  readonly #environment: Environment;
+  #callMs = MAX_CALL_MS;
+
+  constructor(storage: BackupStorage, environment: Environment) {
+    this.address = storage.address;
+    this.#storage = storage;
+    this.#environment = environment;
+  }
+
+  async catalog(signal: AbortSignal): Promise<Catalog> {
+    return catalogOf(await this.#call(signal, (own) => this.#storage.list(own)));
+  }
+
+  create(name: string, text: string, signal: AbortSignal): Promise<boolean> {
+    return this.#call(signal, (own) => this.#storage.create(name, Buffer.from(text), own));
+  }
+
+  delete(name: string, signal: AbortSignal): Promise<void> {
+    return this.#call(signal, (own) => this.#storage.delete(name, own));
+  }
+
+  /** @param stallMs for a large file */
+  read(
+    name: string,
+    push: (chunk: Uint8Array) => void,
+    signal: AbortSignal,
+    stallMs?: number,
+  ): Promise<void> {
+    const read = async (own: AbortSignal, progressed: () => void): Promise<void> => {
+      for await (const chunk of this.#storage.read(name, own)) {
+        progressed();
+        push(chunk);
+      }
+    };
+    return this.#call(signal, read, stallMs);
+  }
+
+  /** @param stallMs for a large file */
+  write(
+    name: string,
+    content: string | AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    stallMs?: number,
+  ): Promise<void> {
+    async function* chunks(progressed: () => void): AsyncGenerator<Uint8Array> {
+      for await (const chunk of typeof content === 'string' ? [Buffer.from(content)] : content) {
+        progressed();
+        yield chunk;
+      }
+    }
+    return this.#call(signal, (own, on) => this.#storage.write(name, chunks(on), own), stallMs);
+  }
+
+  /** `work` may call `progressed`, which renews the deadline, and throws after it. */
+  async #call<T>(
+    signal: AbortSignal,
+    work: (signal: AbortSignal, progressed: () => void) => Promise<T>,
+    stallMs?: number,
+  ): Promise<T> {
+    signal.throwIfAborted();
+    const own = new AbortController();
+    const [begunAtMs, limitMs] = [this.#environment.now(), stallMs ?? this.#callMs];
+    let cancel: (() => void) | undefined;
+    const progressed = (): void => {
+      own.signal.throwIfAborted();
+      cancel?.();
+      cancel = this.#environment.setTimer(limitMs, () =>
+        own.abort(new HoldfastError('timeout', `no response in ${limitMs} ms`)),
+      );
+    };
+    const ignoreAbort = onAbort(signal, () => own.abort(signal.reason));
+    try {
+      progressed();
+      return await new Promise<T>((resolve, reject) => {
+        onAbort(own.signal, () => reject(own.signal.reason));
+        Promise.resolve(work(own.signal, progressed)).then(resolve, reject);
+      });
+    } catch (error) {
+      own.abort(error);
+      throw error;
+    } finally {
+      cancel?.();
+      ignoreAbort();
+      const nextMs = Math.ceil(3 * (this.#environment.now() - begunAtMs));
+      if (!stallMs) this.#callMs = Math.min(MAX_CALL_MS, Math.max(MIN_CALL_MS, nextMs));
+    }
+  }
+}

@@ -1,0 +1,20 @@
+/** The state of automatic backups, which the leader reports. */
+export interface BackupStatus {
+  /** Where they are saved. */
+  readonly address: string;
+  /** When the newest backup was taken, in ms since 1970; 0 if none is known. */
+  readonly savedAt: number;
+  /** For how long this leader has had changes that no backup has; 0 if it has none. */
+  readonly lagMs: number;
+  /** Why the last attempt has failed; '' if it has succeeded. */
+  readonly problem: string;
+  /** Names another cluster that owns the storage; '' if there is none. */
+  readonly otherCluster: string;
+}
+
+/** Returns a rounded age for people, such as `42 s` or `3 h`. */
+export function ageText(ms: number): string {
+  const seconds = Math.max(0, Math.round(ms / 1_000));
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
+}

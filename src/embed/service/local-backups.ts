@@ -1,0 +1,85 @@
+/** Backups for the processes of one machine: a restore into an empty store, and a last backup. */
+import type { AutoBackups } from '../../backups/index.ts';
+import { SharedCall, STOP_STEP_MS, type HoldfastError } from '../../base/index.ts';
+import { pause } from '../../client/time/waiting.ts';
+import type { LogStore } from '../../log-store/index.ts';
+import type { Environment } from '../../node/index.ts';
+import { IdleStore, readStoredMember } from '../../replica/index.ts';
+import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
+import { onAbort } from '../../system/index.ts';
+import type { BackendEvents, OpenBackend } from './backend.ts';
+import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
+
+const POLL_MS = 50;
+const [FIRST_WARNING_MS, NEXT_WARNING_MS] = [3_000, 30_000];
+/** Another process has taken the lock after this long, if there is one. */
+const TAKEOVER_MS = 300;
+
+/** `openSharedStore` for a process that saves a last backup if it ends as the holder. */
+export async function openWithBackups(
+  host: SharedStoreHost,
+  events: BackendEvents,
+  backups: AutoBackups,
+): Promise<OpenBackend> {
+  let isHolder = false;
+  const hosts: BackendEvents['hosts'] = (node) => {
+    isHolder = node !== undefined;
+    events.hosts(node);
+  };
+  const opened = await openSharedStore(host, { ...events, hosts }).catch((error: unknown) => {
+    backups.close();
+    throw error;
+  });
+  const leaving = new SharedCall();
+  const leave: OpenBackend['leave'] = async (plan) => {
+    const wasHolder = isHolder;
+    await opened.leave(plan);
+    if (wasHolder) await saveAfterStop(backups, host);
+    backups.close();
+  };
+  return { ...opened, leave: (plan) => leaving.run(() => leave(plan)) };
+}
+
+/** Waits until no other cluster owns the backups, and seeds the store, unless that has data. */
+export async function restoreIfEmpty(
+  backups: AutoBackups,
+  { store, id, signal }: { store: LogStore; id: string; signal: AbortSignal },
+  environment: Environment,
+): Promise<void> {
+  const idle = new IdleStore(store, environment);
+  // That error is about a store that a person has restored, which the node takes.
+  const stored = await readStoredMember(idle, environment)
+    .catch((error: HoldfastError) => {
+      if (error.code !== 'configuration-mismatch') throw error;
+    })
+    .finally(() => idle.release());
+  if (stored?.clusterId !== '') return;
+  let warnAtMs = environment.now() + FIRST_WARNING_MS;
+  for (let reason; (reason = backups.bootstrapBlocker(true)) !== undefined;) {
+    await pause(POLL_MS, environment, signal);
+    checkNotAborted(signal);
+    if (reason === '' || environment.now() < warnAtMs) continue;
+    warnAtMs += NEXT_WARNING_MS;
+    environment.log('warn', `the start waits: ${reason}`);
+  }
+  await backups.writeSeed(store, id).finally(onAbort(signal, () => backups.close()));
+}
+
+/**
+ * Saves the state of this process's stopped node. The lock is free by then, so the others do not
+ * wait for the storage. The backup is final if none of them has taken over.
+ */
+async function saveAfterStop(backups: AutoBackups, host: SharedStoreHost): Promise<void> {
+  backups.seal(true);
+  await new Promise<void>((resolve) => host.environment.setTimer(TAKEOVER_MS, resolve));
+  const late = new AbortController();
+  const cancel = host.environment.setTimer(STOP_STEP_MS.finalBackup, () => late.abort());
+  try {
+    const lock = await host.lock();
+    await lock?.release();
+    await backups.saveLast(lock !== undefined, late.signal);
+  } catch {
+    host.log('error', `no last backup was saved: only ${host.path} has the latest writes`);
+  }
+  cancel();
+}

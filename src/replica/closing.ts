@@ -1,0 +1,143 @@
+/**
+ * The stop of all replicas, if they have backups. The leader decides, and its placements tell the
+ * others.
+ *
+ *     open ──all leave──> sealed ──members are sealed──> saving ──final backup──> saved
+ *       ^────────────────────┴───────a successor comes──────┘
+ *
+ * A sealed node accepts no write, also if it is elected later. So the backup lacks none.
+ */
+import { STOP_STEP_MS, type ReplicaSummary } from '../base/index.ts';
+import type { Environment } from '../node/index.ts';
+import type { Offer, Placement } from '../transport/index.ts';
+import type { ReplicaBackups } from './contract.ts';
+import type { HandOver } from './phase.ts';
+
+/** A new leader has heard of all replicas after this long. */
+const COLLECT_MS = 1_500;
+/** A silent replica that has not said that it leaves may be blocked, and counts for this long. */
+const SILENT_MS = 10_000;
+/** How long the leader waits for the seals of members that do not respond. */
+const SEAL_MS = 1_000;
+/** How long the leader stays after the final backup, to tell the others. */
+const LINGER_MS = 500;
+/** The final backup begins this long before a member ends, whatever others still do. */
+const DUE_MS = 2_000;
+/** A replica whose program has used up the hand-over's time stays for this much longer. */
+const AFTER_DRAIN_MS = DUE_MS + 1_000;
+
+type Phase =
+  | { readonly type: 'open' }
+  | { readonly type: 'sealed'; readonly sinceMs: number }
+  | { readonly type: 'saving'; readonly ended: AbortController }
+  | { readonly type: 'saved'; readonly untilMs: number };
+
+export class Closing {
+  readonly #backups: ReplicaBackups;
+  readonly #environment: Environment;
+  /** On the leader: the last offer of each replica. */
+  readonly #offers = new Map<string, { readonly offer: Offer; readonly atMs: number }>();
+  #leadsSinceMs = Infinity;
+  #drainedAtMs = Infinity;
+  #phase: Phase = { type: 'open' };
+
+  constructor(backups: ReplicaBackups, environment: Environment) {
+    this.#backups = backups;
+    this.#environment = environment;
+  }
+
+  /** The field `closing` of this leader's placements. */
+  get step(): Placement['closing'] {
+    const { type } = this.#phase;
+    return type === 'open' ? undefined : type === 'saved' ? type : 'sealed';
+  }
+
+  /** Whether the final backup exists, and this replica has nothing left to do. */
+  get isOver(): boolean {
+    return this.#phase.type === 'saved' && this.#environment.now() >= this.#phase.untilMs;
+  }
+
+  /** Call it when this replica's program makes no more calls. */
+  drained(): void {
+    this.#drainedAtMs = Math.min(this.#drainedAtMs, this.#environment.now());
+  }
+
+  /** Returns how long this replica's hand-over may take. */
+  limitMs({ sinceMs, forMs }: HandOver, step: Placement['closing']): number {
+    const drainMs = this.#drainedAtMs - sinceMs;
+    if (step === undefined) return Math.max(forMs, drainMs + AFTER_DRAIN_MS);
+    return Math.max(forMs, drainMs) + STOP_STEP_MS.finalBackup;
+  }
+
+  /** Returns what the offers of this leaving replica add. */
+  offered(handOver: HandOver): Pick<Offer, 'stop' | 'isSealed'> {
+    const leftMs = handOver.sinceMs + this.limitMs(handOver, undefined) - this.#environment.now();
+    const stop = leftMs === Infinity ? 'draining' : leftMs <= DUE_MS ? 'due' : undefined;
+    return { stop, isSealed: this.#phase.type !== 'open' };
+  }
+
+  noteOffer(offer: Offer): void {
+    this.#offers.set(offer.id, { offer, atMs: this.#environment.now() });
+  }
+
+  /** Takes the step of another leader. */
+  follow(step: Placement['closing']): void {
+    const nowMs = this.#environment.now();
+    this.#leadsSinceMs = Infinity;
+    if (step === 'saved') this.#enter({ type: step, untilMs: nowMs });
+    else this.#enter(step === 'sealed' ? { type: step, sinceMs: nowMs } : { type: 'open' });
+  }
+
+  /** @param isAlone whether it is certain that no other replica runs */
+  lead(own: Offer, replicas: readonly ReplicaSummary[], isAlone: boolean): void {
+    const nowMs = this.#environment.now();
+    this.#leadsSinceMs = Math.min(this.#leadsSinceMs, nowMs);
+    this.noteOffer(own);
+    for (const [id, { atMs }] of this.#offers)
+      if (nowMs - atMs > SILENT_MS) this.#offers.delete(id);
+    if (own.state === 'up') return;
+    const offers = Array.from(this.#offers.values(), ({ offer }) => offer);
+    const members = replicas.filter(({ role }) => role !== 'spare');
+    const ofMembers = members.map(({ id }) => this.#offers.get(id)?.offer);
+    const isDue = [own, ...ofMembers].some((one) => one?.stop === 'due');
+    const hasHeir = members.some(({ state }) => state === 'up');
+    const knowsAllAfterMs = ofMembers.includes(undefined) ? SILENT_MS : COLLECT_MS;
+    const isUsed = offers.some(({ state, stop }) => state === 'up' || stop === 'draining');
+    const phase = this.#phase;
+    if (phase.type === 'open') {
+      const knowsAll = isAlone || nowMs - this.#leadsSinceMs >= knowsAllAfterMs;
+      const closes = !hasHeir && (isDue || (knowsAll && !isUsed));
+      if (closes) this.#enter({ type: 'sealed', sinceMs: nowMs });
+    } else if (offers.some(({ state, isFilled }) => state === 'up' && (isFilled || !isDue))) {
+      this.#enter({ type: 'open' });
+    } else if (phase.type === 'sealed') {
+      const isAgreed = ofMembers.every((one) => one?.isSealed === true);
+      if (isAgreed || nowMs - phase.sinceMs >= SEAL_MS) this.#save();
+    }
+  }
+
+  /** Gives up the final backup, since the replica ends. Its node stays sealed. */
+  end(): void {
+    if (this.#phase.type === 'saving') this.#phase.ended.abort();
+    this.#backups.close();
+  }
+
+  #save(): void {
+    const ended = new AbortController();
+    this.#enter({ type: 'saving', ended });
+    this.#backups.saveLast(true, ended.signal).then(
+      () => {
+        const untilMs = this.#environment.now() + (this.#offers.size > 1 ? LINGER_MS : 0);
+        if (!ended.signal.aborted) this.#enter({ type: 'saved', untilMs });
+      },
+      () => undefined,
+    );
+  }
+
+  #enter(next: Phase): void {
+    if (this.#phase.type === 'saved') return;
+    if (this.#phase.type === 'saving') this.#phase.ended.abort();
+    this.#phase = next;
+    this.#backups.seal(next.type !== 'open');
+  }
+}

@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { catalogOf, DirectoryStorage } from '../../src/backups/index.ts';
+import { connect, Holdfast, inspectBackup, MemoryLogStore } from '../../src/index.ts';
+import type { HoldfastNode, ReplicaOptions } from '../../src/index.ts';
+import { freeRange } from '../support/ports.ts';
+import { untilWith } from '../support/until.ts';
+
+const until = untilWith({ withinMs: 90_000, everyMs: 20 });
+const registry = { requestTimeout: '30s' };
+
+function site(t: TestContext) {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-backups-'));
+  const backups = join(root, 'backups');
+  const storage = new DirectoryStorage(backups);
+  const lines: string[] = [];
+  const ended = new AbortController();
+  const nodes: Promise<HoldfastNode | undefined>[] = [];
+  const common = { backups, registry, log: (_: string, line: string) => void lines.push(line) };
+  const keep = (node: Promise<HoldfastNode>) => (nodes.push(node.catch(() => undefined)), node);
+  t.after(async () => {
+    ended.abort();
+    for (const node of nodes) await (await node)?.stop({ handOver: 0 });
+    rmSync(root, { recursive: true, maxRetries: 5 });
+  });
+  const own = () => ({ ...common, store: new MemoryLogStore(), signal: ended.signal });
+  return {
+    root,
+    common,
+    storage,
+    replica: (discover: string, more: Partial<ReplicaOptions> = {}) =>
+      keep(Holdfast.start({ ...own(), discover, create: true, ...more })),
+    fixed: (more = {}) =>
+      keep(
+        Holdfast.start({ ...own(), id: 'a', listen: '127.0.0.1:0', backupInterval: 20, ...more }),
+      ),
+    saved: async () => catalogOf(await storage.list().catch(() => [])).backups,
+    logs: (wanted: RegExp) =>
+      until(
+        () => `${wanted} in ${lines.join('\n')}`,
+        () => lines.some((line) => wanted.test(line)),
+      ),
+  };
+}
+
+describe('automatic backups', { concurrency: 3 }, () => {
+  test('[AUTO-1] changes are saved and thinned out, and an unchanged state is not', async (t) => {
+    const { fixed, saved, storage } = site(t);
+    const node = await fixed();
+    const isSaved = async () => (await saved())[0]?.index === node.status().appliedIndex;
+    for (let i = 0; i < 25; i++) {
+      await node.registry.put(`key/${i}`, 'value');
+      await until('the change is saved', isSaved);
+    }
+    const [newest, ...older] = await saved();
+    assert.ok(older.length >= 9 && older.length < 22, `${older.length} older backups`);
+    assert.equal((await inspectBackup(join(storage.address, newest!.name))).keys, 25);
+    await sleep(1_200);
+    assert.deepEqual((await saved())[0], newest);
+  });
+
+  test('[AUTO-2] [AUTO-3] a stop of all loses no write, no attempt and no lock', async (t) => {
+    const { replica, logs } = site(t);
+    const discover = await freeRange();
+    const old = await Promise.all([1, 2, 3].map(() => replica(discover, { handOver: '10m' })));
+    const client = await connect({ discover });
+    t.after(() => client.close());
+    const lock = await client.registry.acquire('held', { ttl: '10m', timeout: '30s' });
+    const queue = old[0]!.jobs.queue('slow');
+    await queue.add('job');
+    await new Promise<void>((begun) => {
+      const options = { drain: 100, attempts: 1 };
+      queue.work((_, { signal }) => (begun(), sleep(600_000, 0, { signal })), options);
+    });
+    let acknowledged = await client.registry.increment('count', 1, { timeout: '30s' });
+    const writing = (async () => {
+      for (;;) acknowledged = await client.registry.increment('count', 1, { timeout: '3s' });
+    })().catch(() => undefined);
+    await Promise.all([...old.map((node) => node.stop()), writing]);
+
+    const next = await replica(discover, { create: false });
+    await logs(/begins from the backup .* s old\. It is final/);
+    assert.ok(Number((await next.registry.get('count'))?.text()) >= acknowledged);
+    await assert.rejects(next.registry.acquire('held', { try: true }), { code: 'locked' });
+    assert.ok((await next.registry.acquire('free', { try: true })).token > lock.token);
+    const attempt = new Promise((ran) =>
+      next.jobs.queue('slow').work((_, run) => ran(run.attempt)),
+    );
+    assert.equal(await attempt, 1);
+    await until('the client follows', () => client.registry.get('count').catch(() => undefined));
+  });
+
+  test('[AUTO-3] a damaged backup is skipped, and nothing begins empty', async (t) => {
+    const { replica, saved, storage, logs } = site(t);
+    const discover = await freeRange();
+    const first = await replica(discover, { backupInterval: 20 });
+    await first.registry.put('a', '1');
+    await until(
+      'it is saved',
+      async () => (await saved())[0]?.index === first.status().appliedIndex,
+    );
+    await first.stop();
+    truncateSync(join(storage.address, (await saved())[0]!.name), 100);
+    const second = await replica(discover);
+    await logs(/-final.hfb.gz .* is damaged/);
+    await logs(/It is not final/);
+    assert.equal((await second.registry.get('a'))?.text(), '1');
+    await second.stop();
+    for (const { name } of await saved()) truncateSync(join(storage.address, name), 0);
+    const third = replica(discover, { handOver: 0 });
+    assert.equal(await Promise.race([third, logs(/all backups are damaged/)]), true);
+  });
+
+  test('[AUTO-4] green waits for blue, and a fixed node takes nothing over', async (t) => {
+    const { replica, fixed, logs, saved, storage } = site(t);
+    const blue = await replica(await freeRange());
+    const green = replica(await freeRange());
+    assert.equal(await Promise.race([green, logs(/not ready .* belongs to a cluster on/)]), true);
+    await blue.registry.put('a', 'last');
+    await blue.stop();
+    assert.equal((await (await green).registry.get('a'))?.text(), 'last');
+    await (await green).stop();
+
+    const before = [await saved(), readdirSync(storage.address)];
+    const other = await fixed();
+    await logs(/belongs to another cluster/);
+    assert.equal(await other.registry.get('a'), undefined);
+    await fixed({ clusterName: 'staging' });
+    await logs(/the backups of 'holdfast', and this is 'staging'/);
+    assert.deepEqual([await saved(), readdirSync(storage.address)], before);
+  });
+
+  test('[AUTO-5] a storage that is missing, hangs or has no conditions stops no node', async (t) => {
+    const { fixed, replica, logs, root, storage, saved } = site(t);
+    const missing = { backups: join(root, 'no', 'volume') };
+    const careless = Object.assign(new DirectoryStorage(root), { create: async () => true });
+    storage.write = () => new Promise(() => undefined);
+    for (const options of [missing, { backups: careless }, { backups: storage }]) {
+      assert.equal(await (await fixed(options)).registry.increment('a'), 1);
+    }
+    await logs(/cannot use the backups in .*volume: ENOENT/);
+    await logs(/has no conditional writes/);
+    await logs(/cannot save a backup in .*: no response in/);
+    Reflect.deleteProperty(storage, 'write');
+    await until('it saves again', async () => (await saved()).length > 0);
+    const waiting = replica(await freeRange(), missing);
+    assert.equal(await Promise.race([waiting, logs(/must look for a backup/)]), true);
+    await assert.rejects(fixed({ backups: 'gs://bucket' }), /backups must be a directory/);
+  });
+
+  test('[AUTO-6] a service on one machine moves to an empty directory', async (t) => {
+    const { common, root, logs } = site(t);
+    for (const [i, directory] of ['one', 'one', 'two'].entries()) {
+      const options = { ...common, discover: 'local', data: join(root, directory) };
+      await using node = Holdfast.service('moving', options);
+      await node.jobs.queue('mails').add(i);
+      assert.equal((await node.jobs.list()).length, i + 1);
+    }
+    await logs(/It is final/);
+  });
+});
