@@ -84,6 +84,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/registry',
   ],
   'src/embed': [
+    'adapters/s3',
     'src/backups',
     'src/log-store',
     'src/replica',
@@ -111,6 +112,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/embed',
   ],
   'src/cli': [
+    'src/backups',
     'src',
     'src/embed',
     'src/base',
@@ -122,6 +124,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'adapters/level',
   ],
   'adapters/sqlite': ['src/base', 'src/raft', 'src/log-store'],
+  'adapters/s3': ['src/base', 'src/backups'],
   'adapters/level': ['src/base', 'src/raft', 'src/log-store'],
 };
 /**

@@ -59,6 +59,8 @@ spec:
             - { name: HOLDFAST_DATA, value: /data/holdfast }
             # The volume ends with its pod, so a survivor may recover a lost majority.
             - { name: HOLDFAST_EPHEMERAL, value: 'true' }
+            # Keeps the data when all pods end: see docs/reference/backup-storage.md.
+            # - { name: HOLDFAST_BACKUPS, value: 's3://bucket/shop' }
             # Serves probes and metrics, and no data.
             - { name: HOLDFAST_HTTP, value: '[::]:7401' }
             # The name that your program gives to `Holdfast.service`. `holdfast recover` needs it.

@@ -90,12 +90,12 @@ groups:
             the other nodes. After a long absence, a member first receives a snapshot and then catches up automatically.
 
       - alert: HoldfastTwoClusters
-        expr: max by (job) (holdfast_replica_other_cluster) == 1
+        expr: max by (job) (holdfast_replica_other_cluster == 1 or holdfast_auto_backup_other_cluster == 1)
         labels:
           severity: critical
         annotations:
           runbook: docs/operators/runbooks/alerts.md#holdfasttwoclusters
-          summary: 'The replicas of {{ $labels.job }} have found another cluster'
+          summary: 'The nodes of {{ $labels.job }} have found another cluster'
           description: >-
             The two clusters share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows
             the cluster of each replica. Back up one cluster, stop all its replicas, and delete their stores.
@@ -331,6 +331,21 @@ groups:
           description: >-
             This alert covers only clusters that have been backed up before. Check why the timer or job that runs
             `holdfast snapshot save` has stopped or fails.
+
+      - alert: HoldfastBackupFails
+        # The value is the age of the last backup. Age alone is no fault: an unchanged state is not saved again.
+        expr: >-
+          (time() - max by (job) (holdfast_auto_backup_time_seconds))
+          and on (job) (holdfast_auto_backup_failing == 1 or holdfast_auto_backup_lag_seconds > 2 * 3600)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastbackupfails
+          summary: 'Automatic backups fail{{ if lt $value 1e9 }}, and the last is {{ $value | humanizeDuration }} old{{ end }}'
+          description: >-
+            `holdfast status --all` and the log of the leader give the reason. Do not stop all replicas until backups
+            work again.
 
       - alert: HoldfastSnapshotFails
         expr: increase(holdfast_snapshots_failed_total[1h]) > 0

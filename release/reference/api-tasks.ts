@@ -43,7 +43,7 @@ const TASKS: Readonly<Record<string, RegExp>> = {
   'Manage users and permissions': /api\/access|rights-types/,
   'Set limits and certificates': /limits|runtime\/settings|server-options|renewable-tls|exposure/,
   Monitor: /^src\/(metrics|node|protocol\/requests|client\/link|base\/log-level)/,
-  'Back up and restore': /^src\/.*(backup|restore)/,
+  'Back up and restore': /^src\/.*(backup|restore)|^adapters\/s3/,
   'Compare the states of nodes': /api\/(verify|hash-trees)|tree-types|state-entries/,
   'Choose or copy a log store': /^adapters\/|log-store\/(file|memory|fill)/,
   'Write a log store': /^src\/(log-store|raft)\//,

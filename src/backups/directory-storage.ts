@@ -21,6 +21,8 @@ const ignoring =
 
 export class DirectoryStorage implements BackupStorage {
   readonly address: string;
+  /** A process that only reads deletes no abandoned files. */
+  #isWriter = false;
 
   constructor(path: string) {
     this.address = resolve(path);
@@ -32,7 +34,8 @@ export class DirectoryStorage implements BackupStorage {
       const found = await stat(join(this.address, name)).catch(ignoring('ENOENT'));
       if (found?.isFile() !== true) continue;
       if (!PART.test(name)) files.push({ name, bytes: found.size });
-      else if (dateNow() - found.mtimeMs > ABANDONED_MS) await this.delete(name).catch(() => {});
+      else if (this.#isWriter && dateNow() - found.mtimeMs > ABANDONED_MS)
+        await this.delete(name).catch(() => {});
     }
     return files;
   }
@@ -62,6 +65,7 @@ export class DirectoryStorage implements BackupStorage {
     signal: AbortSignal,
     move: (from: string, to: string) => Promise<void>,
   ): Promise<void> {
+    this.#isWriter = true;
     const part = join(this.address, `holdfast-${randomUUID()}.part`);
     try {
       await writeFile(part, content, { signal, flush: true, mode: 0o640 });

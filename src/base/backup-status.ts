@@ -18,3 +18,8 @@ export function ageText(ms: number): string {
   if (seconds < 120) return `${seconds} s`;
   return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
 }
+
+export function lastBackupText({ savedAt, lagMs }: BackupStatus, now: number): string {
+  if (savedAt === 0) return 'no backup is known';
+  return `the last backup is ${ageText(now - savedAt)} old${lagMs > 0 ? '' : ', and up to date'}`;
+}

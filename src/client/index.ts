@@ -55,6 +55,7 @@ export {
   type Outcome,
   type ReplicaRole,
   type ReplicaState,
+  type BackupStatus,
   type ReplicaStatus,
   type ReplicaSummary,
   type Recovery,

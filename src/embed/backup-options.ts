@@ -1,5 +1,7 @@
 /** The option `backups`. */
 import { hostname } from 'node:os';
+import { loadSdk } from '../../adapters/s3/client.ts';
+import { S3Storage } from '../../adapters/s3/s3-storage.ts';
 import { AutoBackups, DirectoryStorage, withGzip, type BackupStorage } from '../backups/index.ts';
 import { HoldfastError } from '../base/index.ts';
 import { parseDuration, type Duration } from '../client/index.ts';
@@ -41,6 +43,7 @@ export function checkBackupOptions({ backups, backupInterval = '1m' }: AutoBacku
 
 /** Opens the storage at an address, without a request. */
 export async function storageAt(address: string): Promise<BackupStorage> {
+  if (address.startsWith('s3://')) return new S3Storage(loadSdk(), address);
   checkPath('backups', address);
   return new DirectoryStorage(address);
 }

@@ -24,6 +24,7 @@ import type { HttpNode } from '../gateways/http/index.ts';
 import { renewable, type RenewableTls } from '../transport/index.ts';
 import type { LoginKeys } from '../wire/index.ts';
 import type { AutoBackups } from '../backups/index.ts';
+import { backupMetrics } from './backup-metrics.ts';
 import { openBackups, type AutoBackupOptions } from './backup-options.ts';
 import { shownConfiguration } from './configuration.ts';
 import { NodeControls, type EmbeddedNode, type NodeContext, memberTls } from './embedded-node.ts';
@@ -31,7 +32,7 @@ import { diagnosticsOf } from './diagnostics.ts';
 import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
-import { NodeLogger, type RaftNode } from '../node/index.ts';
+import { NodeLogger, type NodeStatus, type RaftNode } from '../node/index.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships, type LeadingNode } from './leaderships.ts';
 import { LocalMachines, type LocalDefinition } from './local-machines.ts';
@@ -184,6 +185,7 @@ export async function serveRegistry(
     connections,
     diagnose: diagnoseOf(options, { tls, log }, () => started),
     onLeadership: leaderships.changed,
+    backups: () => backups?.status(),
     onHttp: listener.onHttp,
     onStarting: (node: RaftNode) => listener.starting(() => node.status().unhealthy),
     ...ofReplica,
@@ -200,7 +202,7 @@ export async function serveRegistry(
   const others = othersOverTcp({ ...common, nodeKeys }, peers);
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys, others });
   const stopTimeoutMs = options.settings?.stopTimeoutMs;
-  const around = { leaderships, tls, log, connections, stopTimeoutMs, environment };
+  const around = { leaderships, tls, log, connections, stopTimeoutMs, environment, backups };
   const node = new RegistryNode(server, parts, around, etcd, ofReplica?.skipSnapshot);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
     metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
@@ -242,7 +244,7 @@ function diagnoseOf(
   });
 }
 
-interface RegistryContext extends NodeContext {
+interface RegistryContext extends NodeContext, Pick<Listeners, 'backups'> {
   readonly stopTimeoutMs: number | undefined;
   readonly environment: { now(): number };
 }
@@ -257,6 +259,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #parts: EmbeddedParts;
   readonly localMachines: LocalMachines;
   readonly #etcd: EtcdApiServer | undefined;
+  readonly #backups: AutoBackups | undefined;
   readonly #skipSnapshot: AbortSignal | undefined;
 
   constructor(
@@ -267,6 +270,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     skipSnapshot: AbortSignal | undefined,
   ) {
     super(() => server.node, around);
+    this.#backups = around.backups;
     this.#etcd = etcd;
     this.#skipSnapshot = skipSnapshot;
     this.registry = parts.registry;
@@ -296,8 +300,14 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     void this.stopped.then(() => around.leaderships.end());
   }
 
+  override status(): NodeStatus {
+    const backups = this.#backups?.status();
+    return { ...super.status(), ...(backups && { backups }) };
+  }
+
   override metrics(): readonly Metric[] {
-    return [...super.metrics(), ...this.#server.service.metrics()];
+    const ofBackups = backupMetrics(this.#backups?.status());
+    return [...super.metrics(), ...this.#server.service.metrics(), ...ofBackups];
   }
 
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {

@@ -3,6 +3,7 @@
  * that a client writes are proposed, stored and applied unchanged.
  */
 
+import type { BackupStatus } from '../base/index.ts';
 import type { Consistency, ErrorFields, LogLevel, ReplicaStatus } from '../base/index.ts';
 import type { KeyEvent, QueueEntryRef } from '../registry/schema/index.ts';
 import type { LoginStep } from './login-codec.ts';
@@ -373,6 +374,8 @@ export interface StatusReport {
    * `discover`.
    */
   readonly replica?: ReplicaStatus;
+  /** Present on a leader with automatic backups. Its details need the permission `backup`. */
+  readonly backups?: BackupStatus;
 }
 
 export type Response =

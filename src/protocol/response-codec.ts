@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes responses: version, tag, id, fields, and the payload last, as in requests.
  */
-import { recoveryIn, type Outcome } from '../base/index.ts';
+import { recoveryIn, type BackupStatus, type Outcome } from '../base/index.ts';
 import {
   ByteReader,
   ByteWriter,
@@ -262,6 +262,16 @@ function writeStatusExtensions(writer: ByteWriter, status: StatusReport): void {
   if (status.replica !== undefined) writeReplicaStatus(writer, status.replica);
   writer.text(status.blockedLoop ?? '');
   for (const { migrationFailed } of machines) writer.boolean(migrationFailed === true);
+  writer.boolean(status.backups !== undefined);
+  if (status.backups === undefined) return;
+  const { address, problem, otherCluster, savedAt, lagMs } = status.backups;
+  writer.text(address).text(problem).text(otherCluster);
+  writer.varint(Math.floor(savedAt)).varint(Math.floor(lagMs));
+}
+
+function readBackups(reader: ByteReader): BackupStatus {
+  const texts = { address: line(reader), problem: line(reader), otherCluster: line(reader) };
+  return { ...texts, savedAt: reader.varint(), lagMs: reader.varint() };
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {
@@ -331,6 +341,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
   const machines = described.map((one): MachineReport =>
     reader.remaining > 0 && reader.boolean() ? { ...one, migrationFailed: true } : one,
   );
+  const backups = reader.remaining > 0 && reader.boolean() && readBackups(reader);
   return {
     ...status,
     ...(open === '' ? {} : { open }),
@@ -348,6 +359,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
     ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
     ...(replica && { replica: { ...replica, ...recoveryIn(status.clusterId) } }),
     ...(blockedLoop === '' ? {} : { blockedLoop }),
+    ...(backups && { backups }),
   };
 }
 

@@ -40,7 +40,7 @@ import { registryMetrics } from './monitoring/registry-metrics.ts';
 import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
 import type { GatewayBackpressure } from './connections/gateway-backpressure.ts';
-import { membersOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
+import { backupsOf, membersOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
 import { type NodeCapacity, UserLimiter } from './requests/user-limits.ts';
 import { WatchHub } from './watches/watch-hub.ts';
 import { rejectHello, isOfSecret, showsSameNames, type LoginKeys } from '../wire/index.ts';
@@ -72,6 +72,7 @@ export interface RegistryServiceOptions {
    * replica's.
    */
   readonly replica?: (() => ReplicaStatus) | undefined;
+  readonly backups?: (() => StatusReport['backups']) | undefined;
   /** The audit log; undefined without the option `audit`. */
   readonly audit?: AuditLog | undefined;
   /** Collects the metrics of users' state machines. Without it, `metrics` omits them. */
@@ -436,6 +437,7 @@ export class RegistryService {
     const near = isAuthorized ? limitTexts(visibleLimits(view, this.#shares, login)) : [];
     return {
       ...reportOf({ ...node.status(), ...(replica && { replica: replica() }) }, around),
+      ...backupsOf(this.#options.backups?.(), isAuthorized ? view : undefined, login),
       ...openPortWarning(peerRule, view.rights.isOpen),
       ...(near.length === 0 ? {} : { nearLimits: near }),
       ...(skippedEntries.length === 0 ? {} : { skippedEntries }),

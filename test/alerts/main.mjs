@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { watchCluster } from './live.mjs';
 
 const RULES = 'deploy/prometheus/holdfast.rules.yml';
-const CASES = ['test/alerts/rules.test.yml', 'test/alerts/jobs.test.yml'];
+const CASES = ['rules', 'jobs', 'backups'].map((name) => `test/alerts/${name}.test.yml`);
 
 function run(command, ...options) {
   const { status, error } = spawnSync(command, options, { stdio: 'inherit' });

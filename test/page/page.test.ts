@@ -276,3 +276,16 @@ test('[PAGE-1] the page names no other file, and its policy has no exception', (
   assert.doesNotMatch(html, /innerHTML|insertAdjacentHTML|\bon\w+="/);
   assert.doesNotMatch(policy, /unsafe|\*/);
 });
+
+test('[AUTO-12] the headline has the age of the last backup, and warns when backups fail', () => {
+  const titles = (['working', 'failing', 'taken'] as const).map((state) => {
+    const headline = headlineOf({ ...view('a', node('a')), backups: { state, last: '3 s old' } });
+    assert.match(headline.sentence, /3 s old/);
+    return `${headline.severity}: ${headline.title}`;
+  });
+  assert.deepEqual(titles, [
+    'good: The node is healthy',
+    'warn: Backups fail',
+    'bad: Two clusters',
+  ]);
+});

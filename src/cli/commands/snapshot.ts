@@ -1,13 +1,19 @@
 /** The command snapshot: saves and checks backups, and restores them as a new cluster. */
 import type { Command } from 'commander';
-import { MIB } from '../../base/index.ts';
+import { ageText, MIB } from '../../base/index.ts';
 import type { BackupReport, BackupSource, EtcdImport, RestoredBackup } from '../../index.ts';
 import { globalFormat, withClient } from '../context.ts';
+import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table, writeOut } from '../output.ts';
+import { expandedPath } from '../paths.ts';
 import { startProgress } from '../progress.ts';
 import { restoreInto, type RestoreFlags } from '../restore-directory.ts';
 import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
+
+const ADDRESS_HELP = `
+The address of automatic backups, a directory or s3://bucket/prefix, stands for its newest backup
+that passes the checks. ADDRESS/NAME is one of those that "snapshot list" shows.`;
 
 interface SaveFlags {
   readonly force?: boolean;
@@ -113,20 +119,45 @@ function addStatus(snapshot: Command): void {
 Reads the whole file and checks the checksums of its parts, the SHA-256 over everything, and the
 state itself. If the file is damaged, it prints the location and exits with 1. The file may be
 compressed with gzip.
+${ADDRESS_HELP}
 ${examples('holdfast snapshot status monday.hfb -w table')}`,
     )
     .action(async (file: string, _flags: object, command: Command) => {
       const format = globalFormat(command);
       const { inspectBackup } = await import('../../client/index.ts');
-      const report = await inspectBackup(sourceOf(file));
+      const [source, checked] = await sourceOf(file);
+      const report = checked ?? (await inspectBackup(source));
       if (format === 'json') printJson(reportJson(report));
       else if (format === 'table') printText(table(['field', 'value'], reportRows(report)));
       else for (const [name, value] of reportRows(report)) printLine(`${name}: ${value}`);
     });
 }
 
-function sourceOf(file: string): BackupSource {
-  return isStandard('stdin', file) ? process.stdin : file;
+function addList(snapshot: Command): void {
+  snapshot
+    .command('list [address]')
+    .description('list automatic backups, the newest first (default address: HOLDFAST_BACKUPS)')
+    .addHelpText('after', examples('holdfast snapshot list s3://bucket/shop'))
+    .action(async (given: string | undefined, _flags: object, command: Command) => {
+      const address = given ?? process.env['HOLDFAST_BACKUPS']?.trim();
+      if (!address) throw usageError('give the address of the backups, or set HOLDFAST_BACKUPS');
+      const { backupsAt } = await import('../stored-backups.ts');
+      const files = await backupsAt(expandedPath('the address', address));
+      const listed = files.map(({ name, savedAt, bytes, isFinal }) => {
+        return { name, savedAt: new Date(savedAt).toISOString(), bytes, final: isFinal };
+      });
+      if (globalFormat(command) === 'json') return printJson(listed);
+      const rows = listed.map(({ name, savedAt, bytes, final }) => {
+        const age = ageText(Date.now() - Date.parse(savedAt));
+        return [name, savedAt, age, bytes, final ? 'yes' : 'no'];
+      });
+      printText(table(['name', 'date', 'age', 'bytes', 'final'], rows));
+    });
+}
+
+async function sourceOf(file: string): Promise<[BackupSource, BackupReport?]> {
+  if (isStandard('stdin', file)) return [process.stdin];
+  return await (await import('../stored-backups.ts')).findBackup(file);
 }
 
 function reportJson(report: BackupReport): Record<string, string | number> {
@@ -183,6 +214,7 @@ backup, so that none is ever issued twice.
 The file may also be a snapshot of etcd 3.4 to 3.6, from "etcdctl snapshot save". Keys keep their
 revisions and versions; leases, users and roles are restored too. etcd's password hashes cannot be
 used, so users log in by their certificates, or with the passwords in --passwords.
+${ADDRESS_HELP}
 ${examples(
   'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
   'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
@@ -192,7 +224,7 @@ ${examples(
     .configureHelp({ showGlobalOptions: false })
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const format = globalFormat(command);
-      const restored = await restoreInto(sourceOf(file), flags);
+      const restored = await restoreInto((await sourceOf(file))[0], flags);
       printResult(format, { ...restored, data: flags.data }, restoredLine(restored, flags));
       const needed = restored.etcd?.maxCommandBytes;
       if (needed === undefined) return;
@@ -228,6 +260,7 @@ function importedLine(etcd: EtcdImport): string {
 export function addSnapshotCommands(program: Command): void {
   const snapshot = program.command('snapshot').description('back up and restore the registry');
   addSave(snapshot);
+  addList(snapshot);
   addStatus(snapshot);
   addRestore(snapshot);
 }

@@ -1,6 +1,6 @@
 /** The command status: the health of a cluster, and the problems of each node. */
 import type { Command } from 'commander';
-import { messageOf, oneLine, type Recovery } from '../../base/index.ts';
+import { lastBackupText, messageOf, oneLine, type Recovery } from '../../base/index.ts';
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
 import { recoveryNote } from '../../system/index.ts';
 import { isSpare, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
@@ -46,6 +46,7 @@ function statusJson(endpoint: StatusRow): Record<string, unknown> {
     electionTimeoutMs: status?.electionTimeoutMs ?? null,
     skippedEntries: status?.skippedEntries ?? [],
     ...(replica && { replica }),
+    ...(status?.backups && { backups: status.backups }),
   };
 }
 
@@ -120,6 +121,8 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
           ...(status.machines ?? []).map(machineNote),
           loginError === undefined ? '' : `not logged in: ${loginError}`,
           status.open,
+          status.backups && lastBackupText(status.backups, Date.now()),
+          status.backups?.problem,
         ];
   const said = [...new Set(notes)].filter((note) => note !== undefined && note !== '');
   return said.length === 0 ? null : said.join('; ');
@@ -229,7 +232,7 @@ function printTable(rows: readonly StatusRow[]): void {
   for (const { status } of rows) {
     const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
     const failed = status?.machines?.filter(({ migrationFailed }) => migrationFailed);
-    for (const line of [text, ...(failed ?? []).map(machineNote)]) {
+    for (const line of [text, status?.backups?.problem, ...(failed ?? []).map(machineNote)]) {
       if (line) process.stderr.write(`warning: ${oneLine(`${status!.id}: ${line}`)}\n`);
     }
   }

@@ -115,6 +115,16 @@ const TABLE = {
     flag: '--restore <file>',
     help: 'backup from which a new cluster of replicas starts, instead of starting empty',
   },
+  backups: {
+    rule: 'text',
+    flag: '--backups <directory>',
+    help: 'where to save automatic backups: a shared directory, or s3://bucket/prefix',
+  },
+  'backup-interval': {
+    rule: 'text',
+    flag: '--backup-interval <duration>',
+    help: 'time between two backups while the state changes (default: "1m")',
+  },
   store: {
     rule: 'store',
     flag: '--store <kind>',

@@ -36,6 +36,8 @@ export function startOptions(values: ConfigValues): OptionsOfConfig {
     ...(skipped === undefined ? {} : { skipEntries: skipped.split(',') }),
     ...(values.audit === undefined ? {} : { audit: values.audit }),
     ...(values.insecure === undefined ? {} : { insecure: values.insecure }),
+    backups: values.backups,
+    backupInterval: values['backup-interval'],
     http: httpOf(values),
     etcd: values.etcd,
     etcdVersion: values['etcd-version'],

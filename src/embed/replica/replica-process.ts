@@ -112,7 +112,8 @@ export class ReplicaProcess {
 
   status(): NodeStatus {
     const replica = this.replica.status();
-    if (this.#raft !== undefined) return { ...this.#raft.status(), replica };
+    const backups = this.#options.listeners.backups?.status();
+    if (this.#raft) return { ...this.#raft.status(), replica, ...(backups && { backups }) };
     const { id, address } = this.resolved;
     const { clusterId, leaderAddress, members } = this.replica;
     const leader = members.find((one) => one.address === leaderAddress)?.id as NodeStatus['leader'];

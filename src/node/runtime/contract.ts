@@ -1,6 +1,7 @@
 /** The interface of a node, and all its dependencies, so that a simulation can provide them. */
 import type {
   Consistency,
+  BackupStatus,
   HoldfastError,
   LogLevel,
   ReplicaStatus,
@@ -291,6 +292,8 @@ export interface NodeStatus {
   readonly role: Role | 'joining' | 'stopped' | 'spare';
   /** The state of discovery. Present only for a replica that was started with `discover`. */
   readonly replica?: ReplicaStatus;
+  /** Present on a leader with the option `backups`. */
+  readonly backups?: BackupStatus;
   readonly term: number;
   readonly leader: NodeId | undefined;
   readonly leaderAddress: string | undefined;

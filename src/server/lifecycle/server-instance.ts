@@ -9,6 +9,7 @@ import {
   type RaftNode,
 } from '../../node/index.ts';
 import { oneLine, type HoldfastError, type ReplicaStatus } from '../../base/index.ts';
+import type { BackupStatus } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import { type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
 import {
@@ -49,6 +50,7 @@ export interface ServerHooks {
   readonly onStarting?: (node: RaftNode) => void;
   /** Receives the HTTP connections to the node's port; without it they are closed. */
   readonly onHttp?: HttpHandler | undefined;
+  readonly backups?: () => BackupStatus | undefined;
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
@@ -149,6 +151,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     maintain,
     diagnose: hooks.diagnose,
     replica: hooks.replica?.status,
+    backups: hooks.backups,
     peerRule: ruleOf(secured.tls, id),
     previousLevel: setup.previousLevel,
     tls: secured.tls,

@@ -2,7 +2,7 @@
 import { RELEASE } from '../../base/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { MemberStatus, StatusReport } from '../../protocol/index.ts';
-import type { MachineSize } from '../../registry/index.ts';
+import type { MachineSize, RegistryView } from '../../registry/index.ts';
 
 /** The parts of the report that `NodeStatus` lacks. */
 interface ReportExtras {
@@ -70,6 +70,19 @@ export function reportOf(status: NodeStatus, around: ReportExtras): StatusReport
     ...(status.blockedLoop === undefined ? {} : { blockedLoop: status.blockedLoop }),
     ...(certificate === undefined ? {} : { certificate }),
   };
+}
+
+/** Anyone may ask for the status, and the texts name buckets, accounts and hosts. */
+export function backupsOf(
+  backups: StatusReport['backups'],
+  view: RegistryView | undefined,
+  login: number,
+): Pick<StatusReport, 'backups'> {
+  if (backups === undefined) return {};
+  if (view?.rights.may(login, { type: 'power', power: 'backup' })) return { backups };
+  const problem = backups.problem && "backups fail: see the leader's log";
+  const otherCluster = backups.otherCluster && 'the backups belong to another cluster';
+  return { backups: { ...backups, address: '', problem, otherCluster } };
 }
 
 export function membersOf(status: NodeStatus): MemberStatus[] {

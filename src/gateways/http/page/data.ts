@@ -56,6 +56,8 @@ export interface ClusterView {
    * The quotas and user limits that are at least 90% used; absent for users who may not see them.
    */
   readonly nearLimits?: readonly string[];
+  /** Automatic backups. Their storage is `taken` if another cluster owns it. */
+  readonly backups?: { readonly state: 'working' | 'failing' | 'taken'; readonly last: string };
 }
 
 export interface ReplicasView {

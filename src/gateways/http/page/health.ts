@@ -19,12 +19,22 @@ const NEARLY_FULL = 0.85;
 const FAR_BEHIND = 10_000;
 
 export function headlineOf(view: ClusterView): Headline {
-  const headline = presentHeadline(view);
+  const headline = withBackups(presentHeadline(view), view);
   const recovery = view.replicas?.recovery;
   if (recovery === undefined) return headline;
   const sentence = `${headline.sentence} Note: ${lineText(recovery)}.`;
   if (headline.severity !== 'good') return { ...headline, sentence };
   return { severity: 'warn', title: 'The cluster was recovered', sentence };
+}
+
+function withBackups(headline: Headline, { backups }: ClusterView): Headline {
+  if (backups === undefined) return headline;
+  const { state, last } = backups;
+  const why = state === 'working' ? 'Backups are on' : "The leader's log says why backups fail";
+  const sentence = `${headline.sentence} ${why}; ${last}.`;
+  if (state === 'taken') return { severity: 'bad', title: 'Two clusters', sentence };
+  if (state === 'working' || headline.severity !== 'good') return { ...headline, sentence };
+  return { severity: 'warn', title: 'Backups fail', sentence };
 }
 
 function presentHeadline(view: ClusterView): Headline {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { FIRST_LEVEL } from '../../../base/index.ts';
+import { FIRST_LEVEL, lastBackupText } from '../../../base/index.ts';
 import { recoveryNote } from '../../../system/index.ts';
 import type { HttpNode, MemberReport } from '../http-node.ts';
 import type { Principal } from '../auth/principal.ts';
@@ -49,6 +49,7 @@ export class ClusterWatch {
       ...(this.#node.registry === undefined && !isSpare ? { hasOwnMachine: true } : {}),
       ...(isSpare && { isSpare }),
       ...replicasOf(own, reports, socket),
+      ...backupsOf(reports.find(({ id }) => id === own.leader)?.status?.backups),
       ...(own.leader === '' ? {} : { leader: own.leader }),
       ...(own.removed === true ? { removed: true } : {}),
       ...(sessionUse === undefined ? {} : { sessionUse }),
@@ -135,6 +136,13 @@ function replicasOf(
   const replicas = { all, wantedVoters: leader.wantedVoters, waitsFor, otherCluster };
   const recovery = recoveryNote(own.replica.recovery, Date.now());
   return { replicas: { ...replicas, ...(recovery && { recovery }) } };
+}
+
+/** Leaves out the texts, which this node has read with its own permissions. */
+function backupsOf(status: StatusReport['backups']): Pick<ClusterView, 'backups'> {
+  if (status === undefined) return {};
+  const state = status.otherCluster ? 'taken' : status.problem ? 'failing' : 'working';
+  return { backups: { state, last: lastBackupText(status, Date.now()) } };
 }
 
 function userOf({ user, reads, hasCookie }: Principal): Pick<ClusterView, 'user'> {

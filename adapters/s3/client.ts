@@ -1,0 +1,55 @@
+/** Loads and configures Amazon's client, and explains its errors. */
+import type * as sdk from '@aws-sdk/client-s3';
+import { HoldfastError, messageOf } from '../../src/base/index.ts';
+
+export type Sdk = typeof sdk;
+
+const KEYS = 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
+const POLICY = 'the policy in docs/reference/backup-storage.md';
+/** By the name of the error. */
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/^CredentialsProvider/, `there are no credentials: set ${KEYS}, or give this process a role`],
+  [/^InvalidAccessKey|^Signature|Token$/, `the credentials are wrong or expired: check ${KEYS}`],
+  [/^AccessDenied/, `access is denied: check the credentials, and give them ${POLICY}`],
+  [/^NoSuchBucket/, 'the bucket does not exist: create it, or correct the address'],
+  [/Redirect|Region|Location|HeaderMalformed/, "the region is wrong: set the bucket's AWS_REGION"],
+];
+
+/** Bundlers do not follow this form of `require`, so a program without the client still builds. */
+export function loadSdk(name = '@aws-sdk/client-s3'): Sdk {
+  try {
+    // A bundle in CommonJS has no URL.
+    const from = import.meta.url || `${process.cwd()}/`;
+    return process.getBuiltinModule('node:module').createRequire(from)(name);
+  } catch (cause) {
+    const reason: string = Object(cause).code ?? messageOf(cause);
+    const text =
+      `s3:// needs Amazon's client: run \`npm install ${name}\`. A bundled program also passes ` +
+      `s3Storage(address) of 'holdfast/adapters/s3' as \`backups\` (${reason})`;
+    throw new HoldfastError('wrong-driver', text, { cause });
+  }
+}
+
+export function defaultClient({ S3Client }: Sdk): sdk.S3Client {
+  const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, AWS_REGION, AWS_DEFAULT_REGION } = process.env;
+  const hasEndpoint = Boolean(AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
+  const usual = 'us-east-1';
+  let found: Promise<string> | undefined;
+  const ofProfile = () => (found ??= new S3Client({}).config.region().catch(() => usual));
+  return new S3Client({
+    region: AWS_REGION || AWS_DEFAULT_REGION || (hasEndpoint ? usual : ofProfile),
+    followRegionRedirects: true,
+    forcePathStyle: hasEndpoint,
+    // Other services reject Amazon's newer checksums. The signature covers each body anyway.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+  });
+}
+
+/** Throws the error, with a remedy if it has one. */
+export function explain(cause: Error): never {
+  const remedy = REMEDIES.find(([names]) => names.test(cause.name))?.[1];
+  if (remedy === undefined) throw cause;
+  const text = `${remedy} (${cause.name}: ${cause.message})`;
+  throw new HoldfastError('configuration-mismatch', text, { cause });
+}

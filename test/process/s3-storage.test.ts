@@ -1,0 +1,106 @@
+/** The responses of S3 that SeaweedFS, in `test:backups`, does not give on demand. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { test, type TestContext } from 'node:test';
+import { defaultClient, loadSdk } from '../../adapters/s3/client.ts';
+import { s3Storage } from '../../adapters/s3/index.ts';
+import { MIB } from '../../src/base/index.ts';
+import { useLocalS3 } from '../support/aws-variables.ts';
+
+type Reply = (response: ServerResponse) => unknown;
+
+const { signal } = new AbortController();
+const xml =
+  (root: string, content: string, status = 200): Reply =>
+  (response) =>
+    response.writeHead(status).end(`<${root}>${content}</${root}>`);
+const failure = (status: number, code: string) => xml('Error', `<Code>${code}</Code>`, status);
+const ok: Reply = (response) => response.setHeader('etag', '"1"').end();
+const begun = xml('InitiateMultipartUploadResult', '<UploadId>u</UploadId>');
+
+function page(keys: string[], next?: string): Reply {
+  const files = keys.map((key) => `<Contents><Key>shop/${key}</Key><Size>3</Size></Contents>`);
+  const token = next ? `<NextContinuationToken>${next}</NextContinuationToken>` : '';
+  const end = `<IsTruncated>${next !== undefined}</IsTruncated>`;
+  return xml('ListBucketResult', files.join('') + token + end);
+}
+
+/** The last reply repeats. */
+async function mock(t: TestContext, ...replies: Reply[]) {
+  const requests: (IncomingMessage & { body: Buffer })[] = [];
+  const server = createServer((request, response) => {
+    void buffer(request).then((body) => {
+      const count = requests.push(Object.assign(request, { body }));
+      return (replies[count - 1] ?? replies.at(-1)!)(response);
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  useLocalS3((server.address() as AddressInfo).port);
+  return { requests, storage: s3Storage('s3://bucket/shop/') };
+}
+
+test('[AUTO-10] a missing client names the command that installs it', () => {
+  assert.throws(() => loadSdk('./absent.js'), { code: 'wrong-driver', message: /npm install/ });
+});
+
+test('[AUTO-11] create retries 409, 500 and 503, and only 412 means that it exists', async (t) => {
+  const conflict = failure(409, 'ConditionalRequestConflict');
+  const busy = [conflict, failure(503, 'SlowDown'), failure(500, 'InternalError')];
+  const exists = failure(412, 'PreconditionFailed');
+  const { storage, requests } = await mock(t, ...busy, ok, conflict, exists, conflict);
+  const create = () => storage.create('a', Buffer.from('a'), signal);
+  assert.deepEqual([await create(), await create()], [true, false]);
+  await assert.rejects(create(), { name: 'ConditionalRequestConflict' });
+  for (const { headers } of requests) {
+    assert.equal(headers['if-none-match'], '*');
+    assert.doesNotMatch(Object.keys(headers).join(), /checksum/);
+  }
+  assert.equal(defaultClient(loadSdk()).config.forcePathStyle, true);
+});
+
+test('[AUTO-11] a list has the direct children on all pages, or fails', async (t) => {
+  const pages = [page(['', 'a'], 'one'), page([], 'two'), page(['b', 'sub/c'])];
+  const { storage, requests } = await mock(t, ...pages, page(['a'], ''), xml('html', '<p>hi</p>'));
+  const files = ['a', 'b'].map((name) => ({ name, bytes: 3 }));
+  assert.deepEqual(await storage.list(signal), files);
+  assert.match(requests[2]!.url!, /continuation-token=two&delimiter=%2F&.*prefix=shop%2F$/);
+  for (let i = 0; i < 2; i++) await assert.rejects(storage.list(signal), /list is incomplete/);
+});
+
+test('[AUTO-11] a body that ends early or hangs is no short file', async (t) => {
+  const { storage } = await mock(
+    t,
+    (response) => response.writeHead(200, { 'content-length': 9, connection: 'close' }).end('half'),
+    (response) => response.write('half'),
+  );
+  await assert.rejects(buffer(storage.read('a', signal)), { code: 'connection-lost' });
+  const abort = new AbortController();
+  await assert.rejects(async () => {
+    for await (const _ of storage.read('a', abort.signal)) abort.abort();
+  }, /ended early/);
+});
+
+test('[AUTO-11] parts have one size, and an error inside a 200 aborts the upload', async (t) => {
+  const { storage, requests } = await mock(t, begun, ok, ok, ok, failure(200, 'InternalError'));
+  const chunks = [7, 11 * MIB, 9].map((bytes) => randomBytes(bytes));
+  await assert.rejects(storage.write('a', Readable.from(chunks), signal), /InternalError/);
+  const parts = requests.slice(1, 4).map(({ body }) => body);
+  assert.deepEqual([parts[0]!.length, parts[1]!.length], [5 * MIB, 5 * MIB]);
+  assert.ok(Buffer.concat(parts).equals(Buffer.concat(chunks)));
+  assert.equal(requests.at(-1)!.method, 'DELETE');
+});
+
+test('[AUTO-11] a wrong region, policy or address has a remedy', async (t) => {
+  const region = [failure(301, 'PermanentRedirect'), failure(400, 'AuthorizationHeaderMalformed')];
+  const { storage } = await mock(t, ...region, failure(403, 'AccessDenied'));
+  for (const remedy of [/AWS_REGION/, /AWS_REGION/, /the policy in/]) {
+    await assert.rejects(storage.list(signal), remedy);
+  }
+  assert.throws(() => s3Storage('s3://host:9000/bucket'), /AWS_ENDPOINT_URL/);
+});
