@@ -1,4 +1,5 @@
 /** All families of rows, in the order in which they run. */
+import { backups } from './backups.ts';
 import { closedGets, closedPuts } from './closed.ts';
 import { cold } from './cold.ts';
 import { distant } from './distant.ts';
@@ -41,6 +42,7 @@ export const FAMILIES: readonly Family[] = [
   jobKeys,
   keys,
   recovery,
+  backups,
   failover,
   slowDisk,
   distant,
