@@ -1,6 +1,6 @@
 /** What the processes of one machine share: a disk, a lock, the holder's file and the ports. */
 import type { EndpointEvents } from '../../src/client/link/link.ts';
-import type { Holder } from '../../src/embed/service/holder-file.ts';
+import type { Holder } from '../../src/log-store/lock/holder-file.ts';
 import type { Channel } from '../../src/protocol/index.ts';
 import { ClientConnection, type ConnectionHost } from '../simulation/client-connection.ts';
 import { SimulatedDisk } from '../simulation/disk.ts';

@@ -70,3 +70,8 @@ export function wasRecoveredFrom(clusterId: string, otherId: string): boolean {
   const [parent] = lineageOf(clusterId).ancestors;
   return isRecovered(clusterId) && parent === FINGERPRINT.exec(otherId)?.[0];
 }
+
+/** Whether a cluster began with a seed, and so at a revision from the date. Replicas always do. */
+export function hasSeed(clusterId: string): boolean {
+  return clusterId.split('-').length > 2;
+}

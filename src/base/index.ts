@@ -11,6 +11,7 @@ export * from './bytes.ts';
 export {
   ancestorsOfRestored,
   descendsFrom,
+  hasSeed,
   RECOVERED_SEED,
   replaces,
   isRecovered,

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
-import { holderFolder, projectData, readHolder } from '../embed/service/holder-file.ts';
+import { holderFolder, projectData, readHolder } from '../log-store/lock/holder-file.ts';
 import { usageError } from './exit.ts';
 import { pathInVariable } from './paths.ts';
 
@@ -22,7 +22,8 @@ export function projectService(isRequired: boolean): (() => string[]) | undefine
   if (running.length > 1) {
     throw usageError(`several services run here: set HOLDFAST_DATA to ${running.join(' or ')}`);
   }
-  const text = `no service runs on the data in ${all.join(' or ') || root}: start your program`;
+  const remedy = 'start your program, or for replicas set HOLDFAST_DISCOVER';
+  const text = `no service runs on the data in ${all.join(' or ') || root}: ${remedy}`;
   if (isRequired) throw new HoldfastError('connection-lost', text);
   if (all.length > 0) process.stderr.write(`holdfast: ${text}. Trying the default --endpoints\n`);
   return undefined;

@@ -143,7 +143,10 @@ const FIRST_LOOKUPS = 3;
  */
 export async function connect(options: ConnectOptions | DiscoverOptions): Promise<HoldfastClient> {
   checkRealTimers();
-  const settings = connectSettings(options);
+  return await connectAndReach(connectSettings(options));
+}
+
+export async function connectAndReach(settings: ConnectSettings): Promise<HoldfastClient> {
   const client = new ClusterClient(settings);
   try {
     await withCaller(client.reached());
@@ -286,7 +289,7 @@ export function endpointsOf(
     clusterName: settings.clusterName,
     pin,
     connectTimeoutMs: timeoutMs,
-    environment: systemClientEnvironment,
+    environment: settings.environment ?? systemClientEnvironment,
     program: programNamed(settings.registry.name, systemClientEnvironment),
   };
   const open = tcpEndpoints({ ...shared, tls: settings.tls });
@@ -316,6 +319,7 @@ class ClusterClient implements NodeBoundClient {
     this.#settings = settings;
     const { clusterId, clusterName, followsRestores = false } = settings;
     const pin = new ClusterPin(clusterId, followsRestores ? clusterName : undefined);
+    pin.followsReplicas = settings.followsReplicas === true;
     const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MAX_TIMEOUT_FACTOR);
     this.#open = open;
     this.#endpoints = new Endpoints(
@@ -328,7 +332,7 @@ class ClusterClient implements NodeBoundClient {
       endpoints: this.#endpoints,
       open,
       pin,
-      environment: systemClientEnvironment,
+      environment: settings.environment ?? systemClientEnvironment,
       followLeader: true,
       maxInFlight: settings.registry.maxInFlight,
       connectTimeoutMs: connectTimeoutMs(settings),

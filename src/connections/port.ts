@@ -122,6 +122,7 @@ export class Port {
       throw error;
     });
     this.#listening.push(server.on('error', (error) => this.#options.failed?.(error)));
+    if (this.#options.tracker.isBackground) server.unref();
     if (this.isStopped) server.close();
     return true;
   }
@@ -139,6 +140,7 @@ export class Port {
   #accept(tcp: Socket): void {
     const { tracker, tls, isHttp, accepted } = this.#options;
     const connection = tracker.accept(tcp, { isTls: tls !== undefined, isHttp });
+    if (tracker.isBackground) tcp.unref();
     this.#open.add(connection);
     tcp.once('close', () => this.#open.delete(connection));
     if (tls === undefined) return accepted(connection);

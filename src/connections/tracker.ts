@@ -57,6 +57,8 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly pace: PacedRequests = new PacedRequests();
   /** Called whenever a port has opened. */
   onPortOpen: ((port: OpenPort) => void) | undefined = undefined;
+  /** Whether the ports and their connections let the process exit. */
+  isBackground = false;
   /** Called for each connection that presents an untrusted certificate. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
   readonly responses: ResponseScheduler;

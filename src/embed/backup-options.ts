@@ -5,7 +5,7 @@ import { S3Storage } from '../../adapters/s3/s3-storage.ts';
 import { AutoBackups, DirectoryStorage, withGzip, type BackupStorage } from '../backups/index.ts';
 import { HoldfastError } from '../base/index.ts';
 import { parseDuration, type Duration } from '../client/index.ts';
-import { systemEnvironment, type NodeLogger } from '../node/index.ts';
+import type { Environment } from '../node/index.ts';
 import { emptyRegistry } from '../server/index.ts';
 import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { checkPath } from '../system/typed-path.ts';
@@ -52,12 +52,12 @@ export async function storageAt(address: string): Promise<BackupStorage> {
 export async function openBackups(
   options: AutoBackupOptions,
   node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
-  log: NodeLogger,
+  environment: Environment,
 ): Promise<AutoBackups | undefined> {
   const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
   if (backups === undefined) return undefined;
   const storage = withGzip(typeof backups === 'string' ? await storageAt(backups) : backups);
   const maxGrowthBytes = node.serviceLimits.maxBackupGrowthBytes;
   const settings = { clusterName: node.clusterName, host: hostname(), everyMs, maxGrowthBytes };
-  return new AutoBackups(storage, settings, systemEnvironment(log), () => emptyRegistry(node));
+  return new AutoBackups(storage, settings, environment, () => emptyRegistry(node));
 }

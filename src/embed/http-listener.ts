@@ -21,6 +21,8 @@ type AddressOption = 'id' | 'listen' | 'advertise' | 'peers' | 'routes';
 
 export interface ListenerOptions
   extends SecretOptions, Pick<ServerOptions, AddressOption | 'tls' | 'signal'> {
+  /** See `ConnectionTracker.isBackground`. */
+  readonly isBackground?: boolean;
   readonly http?: boolean | Partial<HttpOptions>;
   readonly etcdVersion?: string;
   readonly settings?: { readonly electionTimeoutMs?: number };
@@ -69,6 +71,7 @@ export async function openHttpListener(
   const names = hostsOf([listen, advertise]);
   for (const host of hostsOf([listen || advertise])) await awaitOwnName(host, options.signal, log);
   const connections = trackConnections(log, limits, options.settings);
+  connections.isBackground = options.isBackground === true;
   connections.onPortOpen = (opened) => addOwnAddresses(opened, options, log);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {

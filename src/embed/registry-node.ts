@@ -32,7 +32,7 @@ import { diagnosticsOf } from './diagnostics.ts';
 import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
-import { NodeLogger, type NodeStatus, type RaftNode } from '../node/index.ts';
+import { NodeLogger, systemEnvironment, type NodeStatus, type RaftNode } from '../node/index.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships, type LeadingNode } from './leaderships.ts';
 import { LocalMachines, type LocalDefinition } from './local-machines.ts';
@@ -105,6 +105,7 @@ export interface Listeners {
   readonly http: HttpListener;
   readonly etcd: EtcdApiServer | undefined;
   readonly backups?: AutoBackups | undefined;
+  readonly hooks?: Pick<ServerHooks, 'downtime' | 'environment'>;
 }
 
 /** The callbacks and metrics that a replica passes to each node that it starts. */
@@ -141,24 +142,24 @@ export async function openListeners(
 
 export async function startRegistryNode(given: RegistryNodeSetup): Promise<ServedRegistry> {
   const log = new NodeLogger(given);
-  const backups = await openBackups(given, resolveOptions(given), log);
-  const started = startWithBackups(given, backups, log);
+  const backups = await openBackups(given, resolveOptions(given), systemEnvironment(log));
+  const started = startWithParts(given, { backups, log });
   const close = (): void => backups?.close();
   started.then(({ server }) => server.stopped).then(close, close);
   return await started;
 }
 
-/** `startRegistryNode` with backups that the caller closes. */
-export async function startWithBackups(
+/** `startRegistryNode` with parts that outlive the node. */
+export async function startWithParts(
   given: RegistryNodeSetup,
-  backups: AutoBackups | undefined,
-  log: NodeLogger,
+  parts: Pick<Listeners, 'log' | 'backups' | 'hooks'>,
 ): Promise<ServedRegistry> {
+  const { log } = parts;
   const { serviceLimits } = resolveOptions(given);
   const tls = memberTls(given, log);
   const options = { ...given, ...(tls && { tls }) };
   const settings = registrySettings(options.registry ?? {});
-  const listeners = { ...(await openListeners(options, serviceLimits, log)), backups };
+  const listeners = { ...(await openListeners(options, serviceLimits, log)), ...parts };
   const { http: listener } = listeners;
   const served = await serveRegistry(options, settings, listeners).catch((error: unknown) => {
     listener.close();
@@ -173,7 +174,7 @@ export async function startWithBackups(
 export async function serveRegistry(
   options: RegistryNodeSetup,
   settings: RegistrySettings,
-  { tls, log, http: listener, etcd, backups }: Listeners,
+  { tls, log, http: listener, etcd, backups, hooks }: Listeners,
   ofReplica?: ReplicaHooks,
 ): Promise<ServedRegistry> {
   const leaderships = new Leaderships(options.id);
@@ -188,6 +189,7 @@ export async function serveRegistry(
     backups: () => backups?.status(),
     onHttp: listener.onHttp,
     onStarting: (node: RaftNode) => listener.starting(() => node.status().unhealthy),
+    ...hooks,
     ...ofReplica,
   });
   backups?.attach(server);

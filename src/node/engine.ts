@@ -123,6 +123,7 @@ export class Engine {
       raft,
       () => runtime.environment.now(),
       () => runtime.settings.electionTimeoutMs,
+      options.downtimeMs,
     );
     const isConnected = (id: NodeId): boolean => peers.connected(id) !== undefined;
     this.sender = this.#part(new PeerSender(transport, runtime, isConnected));

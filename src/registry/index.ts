@@ -36,3 +36,4 @@ export type { LeaderDates } from './store/leader-dates.ts';
 export { valueBytes } from './store/key-version.ts';
 export { GUEST, NODE, ROOT, type Rights } from './store/rights.ts';
 export { EXCLUSIVE } from './store/lock-queue-entry.ts';
+export type { Downtime } from './leader/leases.ts';

@@ -41,19 +41,22 @@ export class Alarms {
    * Calls `callback` once after `delayMs`, and never early. Returns a function that cancels the
    * alarm. Node's timers drop fractions of a ms and can fire early. The alarm then waits for the
    * rest, because a callback that finds its deadline not yet reached would never check it again.
+   * @param isBackground whether the alarm lets the process exit
    */
-  readonly set = (delayMs: number, callback: () => void): (() => void) => {
+  readonly set = (delayMs: number, callback: () => void, isBackground = false): (() => void) => {
     const dueMs = this.#clock.now() + delayMs;
     const check = (): void => {
       const leftMs = dueMs - this.#clock.now();
       if (leftMs > 0) {
         alarm.timer = setTimeout(check, wholeDelay(leftMs));
+        if (isBackground) alarm.timer.unref();
         return;
       }
       this.#pending.delete(alarm);
       callback();
     };
     const alarm: Alarm = { dueMs, timer: setTimeout(check, wholeDelay(delayMs)), check };
+    if (isBackground) alarm.timer.unref();
     if (delayMs > POLL_INTERVAL_MS) {
       this.#pending.add(alarm);
       this.#schedulePoll();

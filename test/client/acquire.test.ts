@@ -191,7 +191,7 @@ test('[LOCK-122] waiting for others, with a limit or as a candidate is no mistak
 test('[LOCK-62] withLock without a function is rejected before the lock is taken', async () => {
   const { time, cluster, registry } = harness();
   const { withLock } = registry as unknown as { withLock: (...given: unknown[]) => Promise<void> };
-  for (const given of [[{}], [failure]]) {
+  for (const given of [[{}], [failure, {}]]) {
     const call = withLock.call(registry, 'n', ...given);
     const { code, message } = await failure(time.until(call));
     assert.equal(code, 'invalid-argument');

@@ -184,9 +184,12 @@ test('[SERVICE-4] a replica serves a client, whose handlers wait for start', asy
 
 test('[SERVICE-5] production needs a chosen place, and a closed port', async (t) => {
   const platforms = ['KUBERNETES_SERVICE_HOST', 'K_SERVICE', 'DYNO', 'AWS_LAMBDA_FUNCTION_NAME'];
-  for (const name of ['NODE_ENV', ...platforms]) {
+  for (const name of ['NODE_ENV', 'HOLDFAST_SECRET', ...platforms]) {
     const variables = { [name]: 'production', HOLDFAST_DATA: '/data', HOLDFAST_DISCOVER: '' };
-    assert.throws(() => withVariables({}, variables), new RegExp(`${name}.*set HOLDFAST_DISCOVER`));
+    assert.throws(
+      () => withVariables({}, variables),
+      new RegExp(`(${name}|a secret).*set HOLDFAST_DISCOVER`),
+    );
     assert.equal(withVariables({}, { ...variables, HOLDFAST_DISCOVER: 'local' }).discover, 'local');
   }
   const open = { discover: ['127.0.0.1:7400'], listen: '0.0.0.0:7400' };

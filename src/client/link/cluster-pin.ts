@@ -1,4 +1,4 @@
-import { descendsFrom, lineageOf } from '../../base/index.ts';
+import { descendsFrom, hasSeed, lineageOf } from '../../base/index.ts';
 import type { ClientWelcome } from '../../wire/index.ts';
 import type { RejectionCode } from './link.ts';
 
@@ -29,6 +29,11 @@ export class ClusterPin {
    * restored copy on one endpoint does not draw clients away from a working cluster.
    */
   isClusterLost = false;
+  /**
+   * Whether any later cluster of replicas is a successor, also an empty one. Its tokens follow the
+   * date. A service needs that, since its program cannot open a new client.
+   */
+  followsReplicas = false;
   readonly #isConfigured: boolean;
   #clusterId: string;
   #clusterName: string;
@@ -99,6 +104,8 @@ export class ClusterPin {
 
   #isSuccessor(clusterId: string): boolean {
     if (this.#isConfigured || !this.isBound) return false;
+    const isNew = ![this.#clusterId, ...this.#formerIds].includes(clusterId);
+    if (this.followsReplicas && isNew && hasSeed(clusterId)) return true;
     if (lineageOf(clusterId).bootstrappedAt <= lineageOf(this.#clusterId).bootstrappedAt)
       return false;
     return [this.#clusterId, ...this.#formerIds].some((used) => descendsFrom(clusterId, used));

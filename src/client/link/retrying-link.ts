@@ -4,6 +4,7 @@ import {
   isRecovered,
   jitteredBackoffMs,
   limitFields,
+  lineageOf,
   type Backoff,
   type ErrorCode,
 } from '../../base/index.ts';
@@ -327,7 +328,9 @@ export class RetryingLink implements Link {
   #restored(clusterId: string): void {
     this.#connector.level = 0;
     const source = isRecovered(clusterId) ? 'a surviving replica' : 'a backup';
-    const news = `the cluster was restored from ${source}, as ${clusterId}`;
+    const isEmpty = lineageOf(clusterId).ancestors.length === 0;
+    const how = isEmpty ? 'has begun again without data' : `was restored from ${source}`;
+    const news = `the cluster ${how}, as ${clusterId}`;
     const text = `${news}: it may not include this write, so read before you repeat the write`;
     const error = new HoldfastError('connection-lost', text);
     for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
@@ -452,6 +455,7 @@ const REMEDIES = [
     OF_RESTORED_CLUSTER,
     'once the original is stopped for good, open a new client to use the restored one',
   ],
+  ['HOLDFAST_SECRET', 'check HOLDFAST_SECRET or TLS, then the endpoints, and that the nodes run'],
   ['the password callback', 'correct the function that is given as `password`'],
   ["the node's worker thread has exited", 'start the node again'],
   ['the discover function', 'correct that function'],

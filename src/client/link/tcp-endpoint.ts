@@ -240,6 +240,7 @@ class TcpEndpoint implements Channel {
       return;
     }
     if (this.#options.pin?.isBound === false && welcome.clusterId !== '') this.#unbound = welcome;
+    if (this.#options.environment.isBackground === true) socket.unref();
     this.#version = welcome.clientProtocolVersion;
     const maxFrameBytes = maxFrameBytesIn(this.#version);
     decoder.maxFrameBytes = maxFrameBytes;

@@ -32,6 +32,8 @@ export interface ClientEnvironment {
    * method: if it is absent, secrets come from `node:crypto`.
    */
   randomBytes?(count: number): Uint8Array;
+  /** Whether idle connections let the process exit. */
+  readonly isBackground?: boolean;
   /** Warns the programmer of a probable mistake. If absent, there are no warnings. */
   warn?(text: string): void;
   /**

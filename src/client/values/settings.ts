@@ -11,6 +11,7 @@ import {
 } from '../../protocol/index.ts';
 import { loadTls, secretTls } from '../../wire/index.ts';
 import { parseDuration } from './arguments.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
 import { readTtl } from './ttl.ts';
 import type { Duration } from '../api/common.ts';
 import { discoveryOf, type Discovery } from '../link/discovery.ts';
@@ -41,6 +42,10 @@ export interface ConnectSettings {
   readonly clusterId: string;
   /** Whether the client follows a restore of the cluster with that id. */
   readonly followsRestores?: boolean;
+  /** See `ClusterPin.followsReplicas`. */
+  readonly followsReplicas?: boolean;
+  /** Replaces the system's environment in the link and its connections. */
+  readonly environment?: ClientEnvironment;
   readonly tls: ClientTls | undefined;
   readonly login: LoginOptions;
   readonly registry: RegistrySettings;

@@ -45,7 +45,7 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
   const environment = systemEnvironment(log);
   const tls = replicaTls(given, log);
   const idle = new IdleStore(given.store, environment);
-  const backups = await openBackups(given, discovery.node, log);
+  const backups = await openBackups(given, discovery.node, environment);
   let node: ReplicaNode | undefined;
   let ignoreAbort: (() => void) | undefined;
   try {

@@ -17,7 +17,12 @@ import type { ShutdownOptions } from '../shutdown/options.ts';
  */
 export interface ServiceOptions
   extends
-    Partial<Omit<ReplicaSetup, 'discover' | 'clusterName' | 'signal' | 'routes' | 'environment'>>,
+    Partial<
+      Omit<
+        ReplicaSetup,
+        'discover' | 'clusterName' | 'signal' | 'routes' | 'environment' | 'isBackground'
+      >
+    >,
     LoginOptions {
   /**
    * Makes the process a replica, which finds the others there. With `'local'`, the default in
@@ -48,10 +53,10 @@ export interface ServiceStatus {
 /** The part that this process has in a service. All members can be used before `start`. */
 export interface HoldfastService extends AsyncDisposable {
   readonly name: string;
-  /** Keys and locks. The first call starts the service. */
+  /** Keys and locks. Without `start`, the first call connects, and the process can still exit. */
   readonly registry: Registry;
   /**
-   * Queues and schedules. Handlers run from the start on. One that is declared again replaces the
+   * Queues and schedules. Handlers run after `start`. One that is declared again replaces the
    * earlier one, whose running jobs finish.
    */
   readonly jobs: Jobs;

@@ -1,12 +1,14 @@
 /** Backups for the processes of one machine: a restore into an empty store, and a last backup. */
 import type { AutoBackups } from '../../backups/index.ts';
-import { SharedCall, STOP_STEP_MS, type HoldfastError } from '../../base/index.ts';
+import { HoldfastError, SharedCall, STOP_STEP_MS } from '../../base/index.ts';
 import { pause } from '../../client/time/waiting.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { Environment } from '../../node/index.ts';
-import { IdleStore, readStoredMember } from '../../replica/index.ts';
+import { IdleStore, OWN_SEED_ADDRESS, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
-import { onAbort } from '../../system/index.ts';
+import { dateNow, onAbort } from '../../system/index.ts';
+import type { DiscoveryOptions } from '../replica/options.ts';
+import { restoreForReplica } from '../restore-backup.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
 
@@ -40,12 +42,21 @@ export async function openWithBackups(
   return { ...opened, leave: (plan) => leaving.run(() => leave(plan)) };
 }
 
-/** Waits until no other cluster owns the backups, and seeds the store, unless that has data. */
-export async function restoreIfEmpty(
-  backups: AutoBackups,
-  { store, id, signal }: { store: LogStore; id: string; signal: AbortSignal },
-  environment: Environment,
-): Promise<void> {
+interface Origin extends Pick<DiscoveryOptions, 'restore'> {
+  readonly store: LogStore;
+  readonly path: string;
+  readonly id: string;
+  readonly clusterName: string;
+  readonly backups: AutoBackups | undefined;
+  readonly createUntil: number;
+  readonly signal: AbortSignal;
+}
+
+/** Follows `backups`, `restore` and `create` as replicas do, unless the store has data. */
+export async function seedIfEmpty(origin: Origin, environment: Environment): Promise<void> {
+  const { store, path, id, clusterName, backups, restore: file, createUntil } = origin;
+  const mayCreate = dateNow() < createUntil;
+  if (backups === undefined && file === undefined && mayCreate) return;
   const idle = new IdleStore(store, environment);
   // That error is about a store that a person has restored, which the node takes.
   const stored = await readStoredMember(idle, environment)
@@ -54,6 +65,22 @@ export async function restoreIfEmpty(
     })
     .finally(() => idle.release());
   if (stored?.clusterId !== '') return;
+  if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return;
+  if (!mayCreate) {
+    const rule = `${path} has no data, and \`create\` (HOLDFAST_CREATE) allows no new store`;
+    throw new HoldfastError('data-directory', `${rule}: check that its volume is mounted`);
+  }
+  if (file === undefined) return;
+  await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
+  environment.log('warn', `${path} had no data, so it begins from the backup ${file}`);
+}
+
+/** Waits until no other cluster owns the backups. Resolves to false if there are none. */
+async function restoreNewest(
+  backups: AutoBackups,
+  { store, id, signal }: Origin,
+  environment: Environment,
+): Promise<boolean> {
   let warnAtMs = environment.now() + FIRST_WARNING_MS;
   for (let reason; (reason = backups.bootstrapBlocker(true)) !== undefined;) {
     await pause(POLL_MS, environment, signal);
@@ -62,7 +89,7 @@ export async function restoreIfEmpty(
     warnAtMs += NEXT_WARNING_MS;
     environment.log('warn', `the start waits: ${reason}`);
   }
-  await backups.writeSeed(store, id).finally(onAbort(signal, () => backups.close()));
+  return await backups.writeSeed(store, id).finally(onAbort(signal, () => backups.close()));
 }
 
 /**

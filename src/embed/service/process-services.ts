@@ -1,7 +1,6 @@
 /** The services of this process: one for each name, in all copies of the package. */
 import { isMainThread } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
-import { systemClientEnvironment } from '../../client/index.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { printToStderr, systemTimers } from '../../system/index.ts';
 import { addDrain, type Drain } from '../shutdown/drains.ts';
@@ -10,6 +9,7 @@ import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
 import type { HoldfastService, ServiceOptions } from './api.ts';
 import { backendOf } from './backends.ts';
+import { backgroundEnvironment, keeperOf } from './lifetime.ts';
 import { Service, type ServiceHost } from './service.ts';
 import { isBuild, withVariables } from './variables.ts';
 
@@ -47,7 +47,11 @@ export function serviceNamed(name: string, options: ServiceOptions | undefined):
 
 function newEntry(name: string, options: ServiceOptions): Entry {
   const log = new NodeLogger(options);
-  const service = new Service(name, options, processHost(name, options, log));
+  const keepAlive = keeperOf(() => void service.stop());
+  const service: Service = new Service(name, options, {
+    ...processHost(name, options, log),
+    keepAlive,
+  });
   if (process.env['NODE_ENV'] !== 'test' && !isBuild(process.env)) warnIfNotStarted(service, log);
   return { service, options, log };
 }
@@ -59,7 +63,7 @@ function processHost(name: string, options: ServiceOptions, log: NodeLogger): Se
   let started: StartedNode | undefined;
   return {
     // Copies, since `moveTo` overwrites them.
-    environment: { ...systemClientEnvironment },
+    environment: { ...backgroundEnvironment },
     timers: { ...systemTimers },
     log,
     backend() {
@@ -75,7 +79,10 @@ function processHost(name: string, options: ServiceOptions, log: NodeLogger): Se
     },
     async supervise({ stop }, start) {
       if (shutdown === undefined) return await start();
-      started = await startWithShutdown(new Participant(shutdown, stop, log), start);
+      started = await startWithShutdown(
+        new Participant({ ...shutdown, awaitsListeners: true }, stop, log),
+        start,
+      );
       for (const drain of drains.splice(0)) addDrain(started, drain);
       return started;
     },
@@ -88,11 +95,13 @@ function processHost(name: string, options: ServiceOptions, log: NodeLogger): Se
 
 /** Checks after a while, or when a process without other work is about to end. */
 function warnIfNotStarted(service: Service, log: NodeLogger): void {
-  const check = (): void => {
+  const check = (exitCode?: unknown): void => {
     cancel();
     process.off('beforeExit', check);
     const { worker } = service.jobs;
-    const isOwed = ['idle', 'running'].includes(service.status().phase);
+    const { phase } = service.status();
+    // A script that has made its calls ends without a warning.
+    const isOwed = phase === 'idle' || (phase === 'running' && exitCode === undefined);
     if (!isOwed || !worker.isPaused || worker.drainMs === undefined) return;
     const remedy = 'call `await node.start()` where the server starts';
     log.write('warn', `the jobs of ${service.name} do not run in this process: ${remedy}`);

@@ -33,6 +33,8 @@ export interface ServiceHost {
     backend: Backend,
     start: (signal?: AbortSignal) => Promise<StartedNode>,
   ) => Promise<unknown>;
+  /** Sets whether the service keeps its process from exiting: see `lifetime.ts`. */
+  readonly keepAlive?: (how: 'always' | 'while-used' | 'no') => void;
   readonly addDrain?: (drain: Drain) => void;
 }
 
@@ -130,9 +132,12 @@ export class Service implements HoldfastService {
 
   async start(): Promise<void> {
     await this.#start();
-    if (this.#phase.type === 'running') this.jobs.worker.resume();
+    if (this.#phase.type !== 'running') return;
+    this.jobs.worker.resume();
+    this.#enter(this.#phase);
   }
 
+  /** Runs no jobs: the caller may be a script, a test, or a function that is frozen afterwards. */
   async #startForCall(): Promise<void> {
     try {
       await this.#start();
@@ -151,10 +156,10 @@ export class Service implements HoldfastService {
         (this.#opening = this.#open(backend, signal));
       const done = (this.#host.supervise?.(backend, open) ?? open()).catch((error: unknown) => {
         if (this.#stopping.signal.aborted) throw this.#stoppedError();
-        this.#phase = { type: 'idle' };
+        this.#enter({ type: 'idle' });
         throw error;
       });
-      this.#phase = { type: 'starting', mode: backend.mode, done };
+      this.#enter({ type: 'starting', mode: backend.mode, done });
     }
     if (this.#phase.type === 'starting') await this.#phase.done;
   });
@@ -173,15 +178,21 @@ export class Service implements HoldfastService {
       leave: (plan) => opened.leave(plan),
     });
     const started = { mode: backend.mode, opened, stopper };
-    this.#phase = { type: 'running', ...started };
+    this.#enter({ type: 'running', ...started });
     this.jobs.hasBackups = backend.hasBackups === true;
     this.jobs.isEphemeral = backend.isEphemeral;
     this.jobs.worker.node = opened.nodeId ?? '';
     this.#link.attach(opened.link);
-    // A client may be a function that is frozen after its response, so its handlers need `start`.
-    if (backend.mode !== 'client' && !signal.aborted) this.jobs.worker.resume();
     void opened.failed?.then((why) => why && this.#failed(why, started));
     return { stopper, stopped: this.stopped, stop: () => this.stop() };
+  }
+
+  /** Also call it when `start` or a stop has changed the present phase. */
+  #enter(phase: Phase): void {
+    this.#phase = phase;
+    const isOnDemand = this.jobs.worker.isPaused && !this.#stopping.signal.aborted;
+    if (phase.type === 'running') this.#host.keepAlive?.(isOnDemand ? 'while-used' : 'always');
+    else this.#host.keepAlive?.(phase.type === 'starting' ? 'always' : 'no');
   }
 
   readonly #hosts = (node: NodeView | undefined): void => {
@@ -192,6 +203,7 @@ export class Service implements HoldfastService {
   async stop(options?: StopOptions): Promise<void> {
     const forMs = options?.handOver === undefined ? undefined : handOverMs(options.handOver);
     this.#stopping.abort();
+    this.#enter(this.#phase);
     if (this.#phase.type === 'starting') await this.#opening?.catch(() => undefined);
     if (this.#phase.type === 'running') await this.#phase.stopper.stop(forMs);
     await this.#end(undefined);
@@ -199,6 +211,7 @@ export class Service implements HoldfastService {
 
   async #failed(why: HoldfastError, { opened, stopper }: Started): Promise<void> {
     this.#stopping.abort(why);
+    this.#enter(this.#phase);
     this.#host.log.write('error', `the service ${this.name} has stopped: ${why.message}`);
     void this.jobs.stop({ drain: 0 });
     await stopper.ended();
@@ -209,7 +222,7 @@ export class Service implements HoldfastService {
   async #end(why: HoldfastError | undefined): Promise<void> {
     this.#leaderships.end();
     await this.registry.close();
-    this.#phase = { type: 'stopped' };
+    this.#enter({ type: 'stopped' });
     this.#onStopped(why);
   }
 

@@ -6,14 +6,14 @@
 import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf, supports } from '../../base/index.ts';
 import type { LogLevel } from '../../base/index.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
-import { rejectionCode, type EndpointEvents } from '../../client/link/link.ts';
+import { rejectionCode, statusIn, type EndpointEvents } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
-import type { Channel } from '../../protocol/index.ts';
+import type { Channel, StatusReport } from '../../protocol/index.ts';
 import { onAbort } from '../../system/index.ts';
 import type { StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, HostedNode, OpenBackend } from './backend.ts';
-import type { Holder } from './holder-file.ts';
+import type { Holder } from '../../log-store/lock/holder-file.ts';
 
 export type StoreNode = HostedNode & Pick<StartedRegistry, 'raiseLevel'>;
 
@@ -27,6 +27,9 @@ export interface StoreLock {
 export interface SharedStoreHost {
   /** The name of the service. */
   readonly name: string;
+  readonly hasSecret?: boolean;
+  /** Names what this process lacks to take over from a node with that status, if anything. */
+  readonly lacks?: (status: StatusReport) => string | undefined;
   /** The data directory, for messages. */
   readonly path: string;
   readonly environment: ClientEnvironment;
@@ -64,8 +67,11 @@ export async function openSharedStore(
   const status = { request: { type: 'status' }, repeatable: true, timeoutMs: 60_000 } as const;
   for (;;) {
     try {
-      await store.link.call({ ...status, signal: events.signal });
-      return store;
+      const result = await store.link.call({ ...status, signal: events.signal });
+      const lack = host.lacks?.(statusIn(result));
+      if (lack === undefined) return store;
+      const rule = 'run code that has it, since versions cannot be rolled back';
+      throw new HoldfastError('wrong-version', `the data in ${host.path} need ${lack}: ${rule}`);
     } catch (error) {
       const { code } = error as HoldfastError;
       if (code !== 'closed' && code !== 'aborted' && rejectionCode(code) === undefined) continue;
@@ -187,6 +193,12 @@ class SharedStore implements OpenBackend {
     } else if (holder.name !== name) {
       const text = `${path} has the data of the service ${holder.name}: give each its own \`data\``;
       this.#fail(new HoldfastError('configuration-mismatch', text));
+    } else if (holder.hasSecret !== this.#host.hasSecret) {
+      const which = holder.hasSecret
+        ? 'a secret, and this one has none'
+        : 'no secret, unlike this one';
+      const remedy = 'give all the same HOLDFAST_SECRET. To add or remove it, stop all first';
+      events.closed(`process ${holder.pid} holds it with ${which}: ${remedy}`, 'wrong-certificate');
     } else if (holder.clusterId !== (this.#clusterId ?? holder.clusterId)) {
       const text = `${path} was deleted or replaced while this process used it`;
       this.#fail(new HoldfastError('data-directory', `${text}: restart the process`));
@@ -228,8 +240,8 @@ class SharedStore implements OpenBackend {
     const fact = holder
       ? `process ${holder.pid} on ${holder.host} holds ${this.#host.path}, and does not respond`
       : `another process is still opening ${this.#host.path}`;
-    const causes = 'Is it blocked, or paused at a breakpoint? Containers cannot share a store';
-    this.#host.log('warn', `${fact}, so locks and jobs wait. ${causes}: run them as replicas`);
+    const causes = 'Is it blocked, or paused at a breakpoint? Containers need replicas';
+    this.#host.log('warn', `${fact}, so calls wait, and locks end at their TTL. ${causes}`);
   }
 
   #fail(why: HoldfastError): void {

@@ -88,7 +88,9 @@ export function isBuild(variables: Variables): boolean {
 }
 
 function checkDevelopment(variables: Variables): void {
-  const sign = signOfProduction(variables);
+  // Docker Compose sets no variable of its own.
+  const hasSecret = variables['HOLDFAST_SECRET'] || variables['HOLDFAST_SECRET_FILE'];
+  const sign = signOfProduction(variables) ?? (hasSecret ? 'with a secret' : undefined);
   if (sign === undefined) return;
   throw invalid(
     `this process runs ${sign}, so set HOLDFAST_DISCOVER. Otherwise each machine or container ` +

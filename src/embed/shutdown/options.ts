@@ -22,6 +22,8 @@ export interface ShutdownOptions {
 export interface ShutdownSettings {
   readonly drain: Drain | undefined;
   readonly drainTimeoutMs: number;
+  /** Whether the exit waits for other listeners of the signal: a service has taken it unasked. */
+  readonly awaitsListeners?: boolean;
   readonly signals: readonly NodeJS.Signals[];
 }
 

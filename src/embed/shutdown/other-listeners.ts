@@ -23,14 +23,19 @@ function exitRemedy(): string {
   return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;
 }
 
+/** Returns the listeners that may do work of their own, or end the process. */
+export function otherListeners(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
+  const isHarmless = (one: unknown): boolean => HARMLESS.some((known) => known.test(String(one)));
+  return process.listeners(signal).filter((one) => !own.includes(one) && !isHarmless(one));
+}
+
 /** Names each listener once, except those in `own`. */
 export function warnOfOtherListeners({ settings, log }: Participant, own: unknown[]): void {
   if (isDevelopment()) return;
   for (const signal of settings.signals) {
-    for (const listener of process.listeners(signal)) {
+    for (const listener of otherListeners(signal, own)) {
       const source = String(listener).replaceAll(/\s+/g, ' ');
-      if (own.includes(listener) || named.has(listener)) continue;
-      if (HARMLESS.some((pattern) => pattern.test(source))) continue;
+      if (named.has(listener)) continue;
       named.add(listener);
       const found = `${signal} has another listener, \`${listener.name || source.slice(0, 60)}\``;
       const risk = 'If it ends the process, running jobs and the hand-over are cut off';

@@ -6,9 +6,9 @@ import cluster from 'node:cluster';
 import { constants } from 'node:os';
 import { inspect } from 'node:util';
 import { HoldfastError, sharedByAllCopies, type ErrorCode } from '../../base/index.ts';
-import { MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
+import { clearTimeout, MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
 import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
-import { reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
+import { otherListeners, reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
 import type { Participant, StartedNode } from './participant.ts';
 
 /**
@@ -24,6 +24,8 @@ const CUT_OFF: ReadonlySet<ErrorCode> = new Set(['closed', 'stopped']);
 
 const participants = new Set<Participant>();
 const listeners = new Map<Request, (message?: unknown) => void>();
+/** The signals whose other listeners the exit waits for. */
+const shared = new Set<Request>();
 let isShuttingDown = false;
 /** Whether the first signal is so long ago that another one is no duplicate of it. */
 let isNextSignalSecond = false;
@@ -49,7 +51,7 @@ async function startParticipant<Node extends StartedNode>(
   updateListeners();
   try {
     const node = await participant.start(start);
-    warnOfOtherListeners(participant, [...listeners.values()]);
+    checkListeners(participant);
     // The service may outlive a node that has failed, and still has to drain and end at a signal.
     void node.stopped.then((why) => why ?? forget(participant));
     return node;
@@ -71,7 +73,24 @@ function forget(participant: Participant): void {
   updateListeners();
 }
 
+/** Most programs add their listener after the start. */
+function onNewListener(event: unknown): void {
+  if (!listeners.has(event as Request) || isShuttingDown) return;
+  setImmediate(() => participants.forEach(checkListeners));
+}
+
+function checkListeners(participant: Participant): void {
+  const own = [...listeners.values()];
+  warnOfOtherListeners(participant, own);
+  // Noted now, since a listener of `once` is gone when the shutdown begins.
+  const { signals, awaitsListeners } = participant.settings;
+  for (const one of awaitsListeners ? signals : [])
+    if (otherListeners(one, own).length > 0) shared.add(one);
+}
+
 function updateListeners(): void {
+  process.off('newListener', onNewListener);
+  if (participants.size > 0) process.on('newListener', onNewListener);
   const wanted = new Set<Request>([...participants].flatMap(({ settings }) => settings.signals));
   if (cluster.isWorker && participants.size > 0) wanted.add('disconnect');
   // Only under pm2, since a listener takes the messages that wait for the program's own listener.
@@ -125,7 +144,12 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
   // No node stops before all drains have ended, since a drain may use any of them.
   const drainMs = Math.max(...all.map(({ settings }) => settings.drainTimeoutMs));
   const limitMs = Math.min(Math.max(...all.map((one) => one.limitMs(drainMs))), MAX_TIMER_MS);
-  setTimeout(() => {
+  const othersDone = new Promise((resolve) => {
+    if (!shared.has(request)) resolve(undefined);
+    setTimeout(resolve, Math.min(drainMs, MAX_TIMER_MS)).unref();
+    process.once('beforeExit', resolve);
+  });
+  const limit = setTimeout(() => {
     const text = `the shutdown has not ended in ${limitMs} ms, so the process exits now`;
     for (const { log } of all) log.write('error', `${text}. Check for a hung disk or handler`);
     exit(EXIT_FAILED);
@@ -135,6 +159,9 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
   await Promise.all(all.map((one) => one.stop()));
   // Lets the program's own reactions to `node.stopped` run.
   await new Promise((resolve) => setImmediate(resolve));
+  clearTimeout(limit);
+  process.off('exit', onEarlyExit);
+  await othersDone;
   const hasFailed = hasThrown || all.some((one) => one.hasFailed);
   exit(hasFailed ? EXIT_FAILED : (process.exitCode ?? 0));
 }

@@ -17,6 +17,7 @@ export class ClusterClock {
   readonly #raft: Raft;
   readonly #now: () => number;
   readonly #longestMs: () => number;
+  readonly #downtimeMs: number;
   #time = 0;
   #countedAt = 0;
   /** The number of intervals that were not counted in full. */
@@ -30,8 +31,10 @@ export class ClusterClock {
   /**
    * @param longestMs returns the longest interval between two calls that is counted. A longer one
    * means that the node stalled or its clock jumped, and another node may have led.
+   * @param downtimeMs see `NodeOptions`
    */
-  constructor(raft: Raft, now: () => number, longestMs: () => number) {
+  constructor(raft: Raft, now: () => number, longestMs: () => number, downtimeMs = 0) {
+    this.#downtimeMs = downtimeMs;
     this.#raft = raft;
     this.#now = now;
     this.#longestMs = longestMs;
@@ -40,7 +43,8 @@ export class ClusterClock {
   /** Returns cluster time in whole ms. Only a leader calls this, at least once per tick. */
   stamp(): number {
     const { term, lastTime } = this.#raft;
-    this.#count(this.#ledTerm === term ? undefined : lastTime);
+    const skippedMs = this.#ledTerm === undefined ? this.#downtimeMs : 0;
+    this.#count(this.#ledTerm === term ? undefined : lastTime + skippedMs);
     this.#ledTerm = term;
     return Math.floor(this.#time);
   }

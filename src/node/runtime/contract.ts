@@ -111,6 +111,8 @@ export interface NodeOptions {
   readonly peers: ReadonlyMap<NodeId, string>;
   /** The cluster to join, if it is known: the node then joins no other. */
   readonly joins?: JoinedCluster | undefined;
+  /** For a sole member: how long it has not run. Cluster time advances by that when it leads. */
+  readonly downtimeMs?: number | undefined;
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;

@@ -26,8 +26,7 @@ interface KeptLine {
 const HALF_CHARS = 512 * 1024;
 const LINE_CHARS = 64;
 
-const HOW_TO_SILENCE =
-  'holdfast: the option `log` of Holdfast.start can redirect or silence log lines like that one';
+const HOW_TO_SILENCE = 'holdfast: the option `log` can redirect or silence log lines like that one';
 let hasPrinted = false;
 
 export class NodeLogger {

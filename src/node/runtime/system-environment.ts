@@ -14,7 +14,11 @@ import { NodeLogger } from './node-logger.ts';
 
 const ID_BYTES = 16;
 
-export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environment {
+/** @param isBackground whether its timers let the process exit */
+export function systemEnvironment(
+  log: NodeLogger = new NodeLogger(),
+  isBackground = false,
+): Environment {
   checkRealTimers();
   // The loop must not inherit the async context of the request that wakes it. One scope serves all
   // timers, since each callback runs in a copy of it.
@@ -26,6 +30,7 @@ export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environme
     // A plain timer suffices: the main loop reads the clock often enough to notice a host's sleep.
     setTimer: (delayMs, callback) => {
       const timer = scope.runInAsyncScope(() => setTimeout(callback, delayMs));
+      if (isBackground) timer.unref();
       return () => clearTimeout(timer);
     },
     // `setImmediate` runs after the event loop's poll phase, so all sockets with data have been

@@ -38,6 +38,13 @@ const MAX_KEYS_CHECKED = 10_000;
 /** The lease state of a session that has ended. */
 const NO_TIME: LeaseState = { ttlMs: 0, remainingMs: 0 };
 
+/** The time in which the only node of a cluster did not run, so that nothing was renewed. */
+export interface Downtime {
+  readonly ms: number;
+  /** The ms that each session had left before. One that is not listed had its full TTL. */
+  readonly sessions: readonly (readonly [id: number, leftMs: number])[];
+}
+
 interface Lease {
   readonly session: SessionId;
   readonly ttlMs: number;
@@ -55,6 +62,10 @@ interface Lease {
  * of earlier renewals, so it gives every session its full TTL.
  */
 export class SessionLeases {
+  /** Shortens the leases of the next election. */
+  downtime: Downtime | undefined;
+  #former: readonly Lease[] = [];
+  #deposedAt = 0;
   /** Returns the current state, which a snapshot restore replaces. */
   readonly #state: () => RegistryState;
   #leading = false;
@@ -84,12 +95,32 @@ export class SessionLeases {
     this.deposed();
     this.#leading = true;
     this.#now = time;
-    for (const session of this.#state().store.sessions.values()) {
-      this.opened(session.id, session.ttlMs, time);
+    const { ms = 0, sessions } = this.downtime ?? {};
+    const left = new Map(sessions);
+    this.downtime = undefined;
+    this.#former = [];
+    for (const { id, ttlMs } of this.#state().store.sessions.values()) {
+      this.opened(id, ttlMs, time - ms - Math.max(0, ttlMs - (left.get(id) ?? ttlMs)));
     }
   }
 
+  /** Whether this node leads, and has ended the sessions whose time is over. */
+  get isCurrent(): boolean {
+    const { sessions } = this.#state().store;
+    const isOverdue = (one: Lease): boolean =>
+      one.deadline <= this.#now && sessions.get(one.session) !== undefined;
+    return this.#leading && ![...this.#leases.values()].some(isOverdue);
+  }
+
+  /** What the sessions had left when this node last led. */
+  get lastLeft(): Downtime['sessions'] {
+    const leases = this.#leading ? [...this.#leases.values()] : this.#former;
+    const now = this.#leading ? this.#now : this.#deposedAt;
+    return leases.map(({ session, deadline }) => [session, Math.ceil(deadline - now)]);
+  }
+
   deposed(): void {
+    if (this.#leading) [this.#former, this.#deposedAt] = [[...this.#leases.values()], this.#now];
     this.#leading = false;
     this.#leases.clear();
     this.#queue.clear();

@@ -11,7 +11,7 @@ import {
 import { oneLine, type HoldfastError, type ReplicaStatus } from '../../base/index.ts';
 import type { BackupStatus } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
-import { type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
+import { type Downtime, type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
 import {
   renewable,
   ruleOf,
@@ -51,6 +51,13 @@ export interface ServerHooks {
   /** Receives the HTTP connections to the node's port; without it they are closed. */
   readonly onHttp?: HttpHandler | undefined;
   readonly backups?: () => BackupStatus | undefined;
+  /** Replaces the system's environment, and logs to `log` too. */
+  readonly environment?: Environment;
+  /**
+   * For the only node of a cluster: how long it has not run, which then counts for TTLs, and the
+   * ms that sessions had left before, as far as they are known.
+   */
+  readonly downtime?: Downtime;
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
@@ -101,6 +108,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
   const { id, clusterName, address, settings, limits } = resolved;
   const { registry, activity } = registryOf(setup);
+  registry.leaderSide.leases.downtime = hooks.downtime;
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(setup);
@@ -111,6 +119,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     address,
     peers,
     joins,
+    downtimeMs: hooks.downtime?.ms,
     store: options.store,
     transport,
     stateMachine: registry,

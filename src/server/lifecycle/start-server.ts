@@ -65,7 +65,7 @@ export async function startServer(
   const resolved = await resolvePort(resolveOptions(options));
   checkNotAborted(options.signal);
   const log = hooks.log ?? new NodeLogger(options);
-  const environment = options.environment ?? systemEnvironment(log);
+  const environment = options.environment ?? hooks.environment ?? systemEnvironment(log);
   const { audit: path } = options;
   const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
   let server: Server;

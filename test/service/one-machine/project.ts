@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { readHolder, type Holder } from '../../../src/embed/service/holder-file.ts';
+import { readHolder, type Holder } from '../../../src/log-store/lock/holder-file.ts';
 import { connect, type HoldfastClient } from '../../../src/index.ts';
 import { untilWith } from '../../support/until.ts';
 
@@ -45,7 +45,8 @@ export class Project implements AsyncDisposable {
 
   /** Starts Node.js in the project, or in a folder of it. */
   start(args: string[] = [this.program], variables: NodeJS.ProcessEnv = {}, folder = ''): Child {
-    const env = { PATH: process.env['PATH'], HOLDFAST_SECRET: this.#secret, ...variables };
+    const closed = this.#secret && { HOLDFAST_SECRET: this.#secret, HOLDFAST_DISCOVER: 'local' };
+    const env = { PATH: process.env['PATH'], ...closed, ...variables };
     const started = spawn(process.execPath, args, { cwd: join(this.path, folder), env });
     const child: Child = {
       pid: started.pid!,

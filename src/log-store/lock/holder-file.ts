@@ -11,6 +11,7 @@ export interface Holder {
   readonly name: string;
   readonly clusterId: string;
   readonly address: string;
+  readonly hasSecret?: boolean;
   readonly pid: number;
   readonly host: string;
 }

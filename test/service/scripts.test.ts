@@ -1,0 +1,148 @@
+/** Scripts, tests and other short or unfit processes of a service. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freeAddresses } from '../support/ports.ts';
+import { untilWith } from '../support/until.ts';
+
+const until = untilWith({ withinMs: 90_000 });
+const SECRET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_SECRET: 's'.repeat(32) };
+const entry = new URL('../../src/index.js', import.meta.url).href;
+const MODULE = `import { Holdfast, defineStateMachine } from '${entry}';
+  import { setTimeout as sleep } from 'node:timers/promises';
+  const version = Number(process.env.VERSION ?? 1);
+  const own = defineStateMachine({ name: 'own', version, state: () => ({}), apply() {} });
+  const node = Holdfast.service('shop', { machines: { own } });
+  const { registry } = node;
+  const mails = node.jobs.queue('mails');
+  mails.work((mail) => console.log('sends', mail));`;
+const SERVER = "await node.start(); await registry.put('up', ''); console.log('ready');";
+const TRY_START = 'await node.start().catch(({ message }) => console.log(message));';
+
+function project(t: TestContext) {
+  const cwd = mkdtempSync(join(tmpdir(), 'holdfast-scripts-'));
+  writeFileSync(join(cwd, 'package.json'), '{}');
+  const kills: (() => Promise<unknown>)[] = [];
+  t.after(async () => {
+    await Promise.all(kills.map((kill) => kill()));
+    rmSync(cwd, { recursive: true });
+  });
+  const start = (source: string, variables = {}) => {
+    const env = { PATH: process.env['PATH'], ...variables };
+    const args = ['--input-type=module', '-e', MODULE + source];
+    const child = spawn(process.execPath, args, { cwd, env });
+    const closed = once(child, 'close');
+    const seen = { out: '', err: '', hasEnded: false };
+    void closed.then(() => (seen.hasEnded = true));
+    child.stdout.on('data', (text) => (seen.out += text));
+    child.stderr.on('data', (text) => (seen.err += text));
+    const kill = (signal: NodeJS.Signals = 'SIGKILL') => (child.kill(signal), closed);
+    kills.push(kill);
+    const prints = (text: string) =>
+      until(
+        () => `${text} in ${seen.out}${seen.err}`,
+        () => seen.out.includes(text),
+      );
+    return { seen, kill, prints };
+  };
+  /** Resolves to the output of a program that ends by itself. */
+  const run = async (source: string, variables = {}) => {
+    const { seen } = start(source, variables);
+    await until(
+      () => `its end, after ${seen.out}${seen.err}`,
+      () => seen.hasEnded,
+    );
+    assert.doesNotMatch(seen.err, /Error|do not run/);
+    return seen.out.trim();
+  };
+  return { cwd, start, run };
+}
+
+describe('processes of a service', { concurrency: 2 }, () => {
+  test('[SERVICE-9] a script runs no job, outlasts its waits, and then exits', async (t) => {
+    const { start, run } = project(t);
+    const adds = `await mails.add('a'); await sleep(200);
+      console.log((await node.jobs.list()).length);`;
+    assert.equal(await run(adds, { ...SECRET, HOLDFAST_BACKUPS: 'backups' }), '1');
+    assert.equal(await run(adds, { NODE_ENV: 'test' }), '1');
+    const holds = `await registry.withLock('a', async () => {
+      console.log('holds');
+      while ((await registry.lockQueue('a')).length < 2) await sleep(20);
+      await sleep(3000);
+    });`;
+    const server = start(SERVER + holds);
+    await Promise.all([server.prints('sends a'), server.prints('holds')]);
+    assert.equal(await run("registry.withLock('a', () => console.log('got it'));"), 'got it');
+    assert.equal(server.seen.hasEnded, false);
+  });
+
+  test('[SERVICE-10] a killed script loses its lock, though only short ones follow', async (t) => {
+    const { run } = project(t);
+    await run(`await registry.put('short', '', { ttl: '3s' });
+      await registry.put('long', '', { ttl: '1h' });
+      for (const ttl of ['3s', '12s', '1h']) await registry.acquire(ttl, { ttl });
+      process.kill(process.pid, 'SIGKILL');`);
+    const lists = `const { locks } = await registry.locks();
+      const { records } = await registry.list();
+      console.log(...locks.map(({ name }) => name), ...records.map(({ key }) => key));`;
+    await sleep(4_200);
+    assert.match(await run(lists), /^(12s )?1h long$/);
+    await until('the pauses add up', async () => (await run(lists)) === '1h long');
+  });
+
+  test('[SERVICE-11] a process that could not take over fails its start', async (t) => {
+    const { start, run } = project(t);
+    await start(SERVER, { ...SECRET, VERSION: 2 }).prints('ready');
+    assert.match(await run(TRY_START + 'node.stop()'), /with a secret, and this one has none/);
+    assert.match(
+      await run(TRY_START + 'node.stop()', SECRET),
+      /need version 2 of the state machine own/,
+    );
+  });
+
+  test('[SERVICE-11] an empty store follows restore and create', async (t) => {
+    const { run, cwd } = project(t);
+    const counts = "console.log(await registry.increment('n').catch(({ message }) => message));";
+    assert.equal(await run(counts, { HOLDFAST_BACKUPS: 'backups' }), '1');
+    const file = readdirSync(join(cwd, 'backups')).find((name) => name.includes('final'));
+    const strict = { HOLDFAST_DATA: 'new', HOLDFAST_CREATE: 'false' };
+    assert.match(await run(`${counts} node.stop();`, strict), /allows no new store/);
+    const restores = { HOLDFAST_DATA: 'new', HOLDFAST_RESTORE: `backups/${file}` };
+    assert.equal(await run(counts, restores), '2');
+    assert.equal(await run(counts, { ...strict, ...restores }), '3');
+  });
+
+  test('[SERVICE-12] a later listener of SIGTERM is named, and finishes', async (t) => {
+    const server = project(t).start(`${SERVER}
+      process.once('SIGTERM', async function flush() { await sleep(1500); console.log('flushed'); });`);
+    await until('the warning', () => server.seen.err.includes('another listener, `flush`'));
+    assert.deepEqual(await server.kill('SIGTERM'), [0, null]);
+    assert.match(server.seen.out, /flushed/);
+  });
+
+  test('[SERVICE-4] a client follows replicas that have begun again, and exits', async (t) => {
+    const { start } = project(t);
+    const [address] = await freeAddresses(1);
+    const first = start(SERVER, { HOLDFAST_DISCOVER: address });
+    await first.prints('ready');
+    const client = start(
+      `const token = () => registry.withLock('a', (lock) => lock.token);
+      const before = await token();
+      await registry.put('old', '');
+      console.log('ready');
+      while (await registry.get('old').catch(() => true)) await sleep(50);
+      console.log('grows', (await token()) > before);`,
+      { HOLDFAST_ENDPOINTS: address },
+    );
+    await client.prints('ready');
+    await first.kill();
+    start(SERVER, { HOLDFAST_DISCOVER: address });
+    await client.prints('grows true');
+    await until('its end', () => client.seen.hasEnded);
+  });
+});
