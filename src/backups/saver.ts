@@ -89,11 +89,17 @@ export class Saver {
 
   async #keepSaving(signal: AbortSignal): Promise<never> {
     const { environment, everyMs, attempt } = this.#context;
-    for (let notBeforeMs = -Infinity; ;) {
+    for (let notBeforeMs = -Infinity, thinAtMs = Infinity; ;) {
+      if (environment.now() >= thinAtMs) {
+        const isThinned = await attempt('thin', signal, () => this.#thin(signal));
+        thinAtMs = isThinned ? Infinity : environment.now() + everyMs;
+      }
       await sleep(this.#context, Math.min(CHECK_MS, everyMs), signal);
       const [last, epoch, now] = [this.#last, this.#epoch, dateOf(this.#context)];
       const isSaved = last?.index === this.#source.node.appliedIndex;
       this.#unsavedSince = isSaved ? undefined : (this.#unsavedSince ?? now);
+      // An upload whose response was lost is no longer a problem.
+      if (isSaved) await attempt('save', signal, () => Promise.resolve());
       if (isSaved || epoch === undefined || environment.now() < notBeforeMs) continue;
       const pauseMs = Math.max(everyMs, (last?.bytes ?? 0) / MAX_BYTES_PER_MS);
       if (last?.epoch === epoch && now >= last.savedAt && now < last.savedAt + pauseMs) continue;
@@ -104,7 +110,7 @@ export class Saver {
       // A slow storage must not space out the backups of a small state.
       const restMs = Math.min(shareMs, 4 * bySizeMs);
       notBeforeMs = begunAtMs + Math.max(restMs, Math.min(everyMs, HEARTBEAT_MS));
-      if (isDone) await attempt('thin', signal, () => this.#thin(signal));
+      if (isDone) thinAtMs = -Infinity;
     }
   }
 

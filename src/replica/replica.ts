@@ -42,6 +42,10 @@ const LEFT_TOGETHER_MS = 5_000;
  */
 const FORGET_CLUSTER_MS = 30_000;
 const BY_OPERATOR = 'an operator has run `holdfast recover --abandon`';
+/** Anonymous callers see these, so only the log names the storage, its errors and its owner. */
+const WAITS_FOR_BACKUPS =
+  'the backups cannot be read yet, or another cluster has them: see the log';
+const OTHER_OWNER = 'the storage of backups belongs to another cluster: see the log';
 
 export class Replica {
   /**
@@ -129,12 +133,13 @@ export class Replica {
     const membership = this.#slot.status()?.membership;
     const votes = [...(membership?.voters ?? []), ...(membership?.outgoing ?? [])];
     const asMember = votes.includes(id as NodeId) ? 'voter' : 'standby';
+    const { readiness } = this.#phase;
+    const hasRival = Boolean(this.#host.backups?.status()?.otherCluster);
     return {
       role: this.#slot.raft === undefined ? 'spare' : asMember,
       zone,
-      waitsFor: waitsFor(this.#phase.readiness),
-      otherCluster:
-        this.#notices.otherCluster || (this.#host.backups?.status()?.otherCluster ?? ''),
+      waitsFor: readiness.type === 'backups' ? WAITS_FOR_BACKUPS : waitsFor(readiness),
+      otherCluster: this.#notices.otherCluster || (hasRival ? OTHER_OWNER : ''),
       wantedVoters: this.#placement?.wantedVoters ?? voters,
       replicas,
       ...recoveryIn(this.clusterId),
