@@ -14,6 +14,7 @@ interface ServiceFlags {
   readonly seeds: string;
   readonly keepGoing?: boolean;
   readonly log?: boolean;
+  readonly backups?: boolean;
 }
 
 interface ServiceCommand {
@@ -22,11 +23,13 @@ interface ServiceCommand {
   /** The help of `--log`. */
   readonly log: string;
   readonly run: (options: Omit<ReplicaRunOptions, 'scenario'>) => Promise<ReplicaRunResult>;
+  /** Replaces `run` with `--backups`; absent if the command lacks that option. */
+  readonly runWithBackups?: ServiceCommand['run'];
 }
 
 export function addServiceCommand(program: Command, command: ServiceCommand): void {
   const { name, description, log } = command;
-  program
+  const added = program
     .command(name)
     .description(description)
     .option('--seeds <range>', 'the seeds to run, each in a separate run', '1..200')
@@ -43,6 +46,8 @@ ${examples(`jepsen-lite ${name} --seeds 1..2000`, `jepsen-lite ${name} --seeds 7
     .action((flags: ServiceFlags, self: Command) =>
       simulate(command, flags, formatOf(self) === 'json'),
     );
+  if (command.runWithBackups)
+    added.option('--backups', 'stop, kill and restore replicas that have automatic backups');
 }
 
 async function simulate(
@@ -53,21 +58,24 @@ async function simulate(
   const { from, to } = seedsOption('--seeds', flags.seeds);
   const printLine = asJson ? (line: string) => printJson({ type: 'log', line }) : printText;
   const print = flags.log === true ? printLine : undefined;
+  const [name, run] =
+    flags.backups === true
+      ? [`${command.name} --backups`, command.runWithBackups!]
+      : [command.name, command.run];
   using interruption = new Interruption();
   const progress = startProgress();
   const summary = { runs: 0, violations: 0, simulatedMs: 0 };
   const situations: Record<string, number> = {};
   for (let seed = from; seed <= to && !interruption.hasCome; seed++) {
     progress.update(() => `seed ${seed} of ${from}..${to}`);
-    const result = await command.run({ seed, print });
+    const result = await run({ seed, print });
     summary.runs += 1;
     summary.simulatedMs += result.durationMs;
-    for (const name of Object.keys(result.situations))
-      situations[name] = (situations[name] ?? 0) + 1;
+    for (const met of Object.keys(result.situations)) situations[met] = (situations[met] ?? 0) + 1;
     if (asJson) printJson({ type: 'run', ...result });
     if (result.violation === undefined) continue;
     summary.violations += 1;
-    if (!asJson) printViolation(command.name, result);
+    if (!asJson) printViolation(name, result);
     if (flags.keepGoing !== true) break;
   }
   const { runs, violations, simulatedMs } = summary;
@@ -77,7 +85,7 @@ async function simulate(
   } else {
     const simulated = `${Math.round(simulatedMs / 1_000)} s simulated`;
     printText(`${counted(runs, 'run')}, ${counted(violations, 'violation')}, ${simulated}`);
-    const counts = Object.entries(situations).map(([name, count]) => `${name} ${count}`);
+    const counts = Object.entries(situations).map(([met, count]) => `${met} ${count}`);
     printText(`Runs with each situation: ${counts.toSorted().join(', ')}`);
   }
   if (violations > 0) endWith('violation');

@@ -46,6 +46,7 @@ export interface SimulatedReplica {
   readonly hasCluster: boolean;
   readonly clusterId: string;
   readonly waitsFor: string;
+  readonly otherCluster: string;
   respond(offer: Offer): OfferResponse;
   /** Sends SIGTERM. */
   terminate(): void;

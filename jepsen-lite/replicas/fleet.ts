@@ -4,6 +4,7 @@ import type { RandomSource } from '../simulation/random.ts';
 import { ignore } from '../simulation/unobserved.ts';
 import type { Violations } from '../simulation/violations.ts';
 import type { World } from '../simulation/world.ts';
+import type { FleetBackups } from './backups/wiring.ts';
 import { Discovery } from './discovery.ts';
 import type { FleetView, SimulatedReplica } from './fleet-view.ts';
 import { ReplicaSafety } from './safety.ts';
@@ -35,6 +36,7 @@ export class Fleet implements FleetView {
   readonly situations: Record<string, number> = {};
   /** The other service at this site, which has the same cluster name. */
   neighbor: Fleet | undefined = undefined;
+  backups: FleetBackups | undefined = undefined;
   /** The maximum extra delay of a response to an offer, in ms. */
   responseDelayMs = 0;
   /** Called when the connections of clients to an address break. */

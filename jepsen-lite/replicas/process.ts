@@ -1,6 +1,7 @@
 /**
  * One process of the service: the real `Replica` and its real nodes, in a simulated environment.
  */
+import type { AutoBackups } from '../../src/backups/index.ts';
 import { ancestorsOfRestored, HoldfastError, RELEASE } from '../../src/base/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
@@ -18,6 +19,7 @@ import { SimulatedNode } from '../simulation/node.ts';
 import { ObservedStore } from '../simulation/observed-store.ts';
 import { simulatedStore } from '../simulation/stores.ts';
 import { ignore } from '../simulation/unobserved.ts';
+import { backupsOf, registryOf } from './backups/wiring.ts';
 import type { ProcessSetup, SimulatedReplica } from './fleet-view.ts';
 import type { Fleet } from './fleet.ts';
 import { BALLAST } from './scenario.ts';
@@ -43,6 +45,7 @@ export class ReplicaProcess implements SimulatedReplica {
   readonly #store: LogStore;
   readonly #idle: IdleStore;
   readonly #exited: (why: unknown) => void;
+  readonly #backups: AutoBackups | undefined;
   #replica: Replica | undefined = undefined;
   #stopper: NodeStop | undefined = undefined;
   /** The deadline for handing over after SIGTERM, on the process's own clock. */
@@ -69,6 +72,7 @@ export class ReplicaProcess implements SimulatedReplica {
       observer: this.view,
     });
     this.#idle = new IdleStore(this.#store, incarnation);
+    this.#backups = fleet.backups && backupsOf(this, fleet.backups, world);
     this.#run().then(
       (why) => this.#exit(why, false),
       (error: unknown) => this.#exit(error, false),
@@ -96,6 +100,10 @@ export class ReplicaProcess implements SimulatedReplica {
     return this.#replica?.status().waitsFor ?? 'it opens its store';
   }
 
+  get otherCluster(): string {
+    return this.#replica?.status().otherCluster ?? '';
+  }
+
   respond(offer: Offer): OfferResponse {
     const response = this.#replica!.respond(offer);
     if ((response.placement?.removedAt ?? 0) > 0) this.#fleet.safety.observe(this);
@@ -105,8 +113,9 @@ export class ReplicaProcess implements SimulatedReplica {
   /** Follows the plan of a stop. In half of the processes a service drains first. */
   terminate(): void {
     const { incarnation } = this;
-    const { dice, world } = this.#fleet;
-    const drainMs = dice.random() < 0.5 ? dice.magnitude(1, SERVICE_DRAIN_MS) : 0;
+    const { dice, world, backups } = this.#fleet;
+    const drainMs =
+      backups?.drainMs() ?? (dice.random() < 0.5 ? dice.magnitude(1, SERVICE_DRAIN_MS) : 0);
     this.isLeaving = true;
     incarnation.run(() => {
       const stopper = this.#stopper;
@@ -119,7 +128,7 @@ export class ReplicaProcess implements SimulatedReplica {
       if (drainMs === 0) return stop();
       this.#fleet.met('serviceDrained');
       world.wakeFully();
-      stopper.prepare(stopper.planAtSignal(SERVICE_DRAIN_MS));
+      stopper.prepare(stopper.planAtSignal(Math.max(SERVICE_DRAIN_MS, drainMs)));
       incarnation.setTimer(drainMs, stop);
     });
   }
@@ -167,6 +176,7 @@ export class ReplicaProcess implements SimulatedReplica {
       { id: this.id, address, zone, versions, storedClusterId, formerClusterId, ...shared },
       {
         environment: incarnation,
+        backups: this.#backups,
         discover: () => fleet.discovery.lookUp(incarnation, address),
         send: (to, offer, done) => fleet.send(this, to, offer, done),
         startNode: (start) => this.#startNode(start, replica),
@@ -186,7 +196,8 @@ export class ReplicaProcess implements SimulatedReplica {
       ]);
     }
     const isEarly = why === undefined && !incarnation.over && incarnation.now() < this.#leavesAtMs;
-    if (isEarly) fleet.safety.givesUp(this, 'ended');
+    if (isEarly && fleet.backups?.hasFinalOf(this.clusterId) !== true)
+      fleet.safety.givesUp(this, 'ended');
     return why;
   }
 
@@ -223,7 +234,8 @@ export class ReplicaProcess implements SimulatedReplica {
     if (edit.type === 'recover') this.#fleet.safety.recovers(this);
     const newMachine: StoreOwner['newMachine'] = () =>
       replayingInto(new RegistryStateMachine({}), incarnation);
-    await this.#idle.edit(edit, { id, address, clusterName: CLUSTER_NAME, newMachine });
+    const backups = this.#backups;
+    await this.#idle.edit(edit, { id, address, clusterName: CLUSTER_NAME, newMachine, backups });
   }
 
   #startNode(start: NodeStart, replica: Replica): HostedNode {
@@ -236,6 +248,7 @@ export class ReplicaProcess implements SimulatedReplica {
       if (start.type === 'bootstrap') await this.#writeSeed();
       if (isStopped || this.incarnation.over) return;
       this.node = node = this.#createNode(start, failed);
+      this.#backups?.attach({ node: node.raft, registry: registryOf(node.application) });
     };
     const created = create().catch(failed);
     return {
@@ -250,6 +263,7 @@ export class ReplicaProcess implements SimulatedReplica {
         await node?.stop();
         this.#fleet.safety.observe(this);
         this.node = undefined;
+        this.#backups?.attach(undefined);
         if (!this.incarnation.over) this.#fleet.reset(this.address);
       },
     };
@@ -257,6 +271,7 @@ export class ReplicaProcess implements SimulatedReplica {
 
   async #writeSeed(): Promise<void> {
     if (!this.incarnation.over) this.#fleet.safety.bootstraps(this);
+    if (this.#backups && (await this.#backups.writeSeed(this.#store, this.id))) return;
     const state = registryApplication({}).stateMachine.snapshot();
     const ancestors = ancestorsOfRestored(this.setup.restores ?? '');
     const cluster = { id: this.id, clusterName: CLUSTER_NAME, ancestors };

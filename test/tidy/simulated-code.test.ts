@@ -7,6 +7,7 @@ import { filesUsedBy } from './used-files.ts';
 const SIMULATORS = [
   'jepsen-lite/simulation/run.ts',
   'jepsen-lite/replicas/run.ts',
+  'jepsen-lite/replicas/backups/run.ts',
   'jepsen-lite/one-machine/run.ts',
 ];
 

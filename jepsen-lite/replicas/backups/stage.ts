@@ -1,0 +1,146 @@
+/** Two groups of replicas with one storage of backups, and the checks that hold in every story. */
+import { SimulatedProcess } from '../../simulation/process-clock.ts';
+import { Fleet } from '../fleet.ts';
+import { Orchestrator } from '../orchestrator.ts';
+import type { Scenario } from '../scenario.ts';
+import type { Site } from '../site.ts';
+import { PRIVATE, SimulatedStorage } from './storage.ts';
+import { Witness } from './witness.ts';
+
+const POLL_MS = 100;
+/** It covers closed ports that stay listed, a silent owner, and the hold on locks. */
+const HEAL_MS = 240_000;
+
+/** The replicas under one name in discovery. */
+export interface Group {
+  readonly fleet: Fleet;
+  readonly orchestrator: Orchestrator;
+}
+
+export class BackupStage {
+  readonly site: Site;
+  readonly blue: Group;
+  readonly green: Group;
+  readonly storage: SimulatedStorage;
+  readonly everyMs: number;
+  readonly witnesses: Witness[] = [];
+  /** The longest drain of a service. */
+  drainMs = 0;
+  /** Whether the story may lose the writes after the newest good backup. */
+  mayLose = false;
+  /** Whether a replica has logged that the final backup has failed. */
+  lacksFinal = false;
+  readonly #clock: SimulatedProcess;
+  /** The date up to which the cluster that begins has to have all writes; undefined if none does. */
+  #begins: { keptUntil: number; readonly atMs: number; isSurvivor: boolean } | undefined;
+
+  constructor(site: Site, scenario: Scenario) {
+    const { dice, world } = site;
+    this.site = site;
+    this.#clock = new SimulatedProcess(world, 'stage');
+    this.everyMs = dice.pick([1_000, 3_000, 10_000]);
+    this.blue = this.#group(new Fleet(site, scenario, 'r'));
+    this.green = this.#group(new Fleet(site, scenario, 'g'));
+    this.storage = new SimulatedStorage(this.blue.fleet);
+    world.logged = (line) => this.#logged(line);
+  }
+
+  get date(): number {
+    return this.#clock.date();
+  }
+
+  get isOver(): boolean {
+    return this.site.violations.isOver || this.blue.fleet.safety.isBeyondAssumption;
+  }
+
+  /** Lets time pass until the condition holds. Returns false if it does not within that time. */
+  async until(isMet: () => boolean, withinMs: number, everyMs: number = POLL_MS): Promise<boolean> {
+    const { world } = this.site;
+    for (const endMs = world.now + withinMs; world.now < endMs && !this.isOver;) {
+      for (const { orchestrator } of [this.blue, this.green]) orchestrator.reconcile();
+      await world.runUntil(Math.min(endMs, world.now + everyMs));
+      for (const { fleet } of [this.blue, this.green]) this.#observe(fleet);
+      for (const witness of this.witnesses) witness.endIfIdle();
+      if (isMet()) return true;
+    }
+    return false;
+  }
+
+  async pass(ms: number): Promise<void> {
+    await this.until(() => false, ms);
+  }
+
+  /** Reports a violation of `check` unless the condition comes to hold. */
+  async must(
+    check: string,
+    what: string,
+    isMet: () => boolean,
+    ms: number = HEAL_MS,
+  ): Promise<void> {
+    if ((await this.until(isMet, ms)) || this.isOver) return;
+    const all = [this.blue, this.green].flatMap(({ fleet }) => fleet.all());
+    const waits = all.map(({ id, waitsFor }) => `${id}: ${waitsFor || 'ready'}`).join('; ');
+    this.site.violations.report(check, `not within ${Math.round(ms)} ms: ${what}. ${waits}`);
+  }
+
+  /** Waits until the group is ready, writes, has granted both locks, and saves backups. */
+  async serves({ fleet, orchestrator }: Group): Promise<void> {
+    await this.must('serves-again', 'all are ready', () => orchestrator.isDone);
+    const [sinceMs, { date }] = [this.site.world.now, this];
+    await this.must('serves-again', 'the cluster serves', () => {
+      const last = this.witnesses.at(-1);
+      return last?.fleet === fleet && last.wroteAtMs > sinceMs && last.grants.size === 2;
+    });
+    const isSaved = (): boolean => (this.storage.backups[0]?.savedAt ?? 0) > date;
+    await this.must('saves-again', 'a backup is saved', isSaved);
+  }
+
+  #group(fleet: Fleet): Group {
+    const { dice, world } = this.site;
+    fleet.backups = {
+      everyMs: this.everyMs,
+      storageOf: (replica) => this.storage.clientOf(replica),
+      hasFinalOf: (clusterId) => this.storage.hasFinalOf(clusterId),
+      drainMs: () => this.drainMs * dice.pick([0, dice.random(), 1]),
+    };
+    fleet.safety.onNewCluster = (survivor) => {
+      const keptUntil = Math.max(0, ...this.storage.backups.map(({ savedAt }) => savedAt));
+      this.#begins = { keptUntil, atMs: world.now, isSurvivor: survivor !== undefined };
+    };
+    return { fleet, orchestrator: new Orchestrator(fleet) };
+  }
+
+  #logged(line: string): void {
+    this.site.print?.(line);
+    this.lacksFinal ||= line.includes('no final backup was saved');
+    const [, seconds] = /begins from the backup .* (\d+) s old/.exec(line) ?? [];
+    if (!line.includes('begins from the backup') || this.#begins === undefined) return;
+    const isFinal = line.includes('It is final');
+    const kind = this.#begins.isSurvivor ? 'survivorRestored' : 'restored';
+    this.blue.fleet.met(isFinal ? 'restoredFinal' : kind);
+    // The age is rounded.
+    const stated = isFinal ? Infinity : this.date - 1_000 * Number(seconds ?? Infinity) - 500;
+    const keptUntil = Math.max(this.#begins.keptUntil, stated);
+    this.#begins = { ...this.#begins, keptUntil, isSurvivor: false };
+  }
+
+  #observe(fleet: Fleet): void {
+    fleet.safety.observeAll();
+    const { clusterId = '' } = fleet.safety.cluster.membership ?? {};
+    if (clusterId === '' || this.witnesses.some((one) => one.clusterId === clusterId)) return;
+    const { keptUntil = Infinity } = this.#begins ?? {};
+    for (const one of this.mayLose ? this.witnesses : [])
+      one.writes = one.writes.filter(({ date }) => date < keptUntil);
+    this.witnesses.push(new Witness(fleet, clusterId, this.witnesses));
+  }
+
+  /** Checks what the probes and an anonymous `status` show. */
+  checkPublicTexts(): void {
+    for (const { id, waitsFor, otherCluster } of [this.blue, this.green].flatMap(({ fleet }) =>
+      fleet.all(),
+    )) {
+      const text = waitsFor + otherCluster;
+      if (text.includes(PRIVATE)) this.site.violations.report('says-why', `${id} shows: ${text}`);
+    }
+  }
+}

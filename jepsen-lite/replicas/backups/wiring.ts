@@ -1,0 +1,47 @@
+/** Gives a simulated process the real `AutoBackups`. */
+import { AutoBackups, type BackupStorage } from '../../../src/backups/index.ts';
+import type { Environment } from '../../../src/node/index.ts';
+import type { RegistryStateMachine } from '../../../src/registry/index.ts';
+import { CLUSTER_NAME, registryApplication } from '../../simulation/application.ts';
+import type { Application } from '../../simulation/application.ts';
+import type { World } from '../../simulation/world.ts';
+import type { SimulatedReplica } from '../fleet-view.ts';
+import { PRIVATE } from './storage.ts';
+
+/** What the processes of a service with backups share. */
+export interface FleetBackups {
+  /** The option `backupInterval`. */
+  readonly everyMs: number;
+  storageOf(replica: SimulatedReplica): BackupStorage;
+  hasFinalOf(clusterId: string): boolean;
+  /** Draws how long a process drains after SIGTERM. */
+  drainMs(): number;
+}
+
+export function registryOf({ stateMachine }: Application): RegistryStateMachine {
+  return stateMachine as RegistryStateMachine;
+}
+
+export function backupsOf(
+  replica: SimulatedReplica,
+  fleet: FleetBackups,
+  world: World,
+): AutoBackups {
+  const { incarnation: own, id } = replica;
+  // Promises wait for these timers, unlike for those of a node.
+  const waking = (callback: () => void) => (): void => (world.wakeFully(), callback());
+  const environment: Environment = {
+    now: () => own.now(),
+    date: () => own.date(),
+    random: () => own.random(),
+    newId: () => own.newId(),
+    log: (level, line) => own.log(level, line),
+    setTimer: (ms, callback) => own.setTimer(ms, waking(callback)),
+    defer: (callback) => own.defer(waking(callback)),
+  };
+  const names = { clusterName: CLUSTER_NAME, host: `${PRIVATE}-${id}` };
+  const settings = { ...names, everyMs: fleet.everyMs, maxGrowthBytes: Infinity };
+  return new AutoBackups(fleet.storageOf(replica), settings, environment, () =>
+    registryOf(registryApplication({})),
+  );
+}
