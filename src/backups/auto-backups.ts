@@ -72,7 +72,8 @@ export class AutoBackups implements ReplicaBackups {
     return this.#restorer.hasBackup;
   }
 
-  bootstrapBlocker(isDue: boolean): string | undefined {
+  bootstrapBlocker(isDue: boolean, id: string = ''): string | undefined {
+    this.#context.ownership.replica = id;
     return this.#restorer.blocker(isDue);
   }
 
@@ -98,6 +99,14 @@ export class AutoBackups implements ReplicaBackups {
         return;
       await sleep(this.#context, RETRY_LAST_MS, signal);
     }
+  }
+
+  async hasEnded(): Promise<boolean> {
+    const { ownership } = this.#context;
+    const { clusterId = '', commitIndex = 0 } = this.#source?.node.status() ?? {};
+    if (clusterId === '') return false;
+    const survey = await ownership.survey(clusterId, this.#closed.signal).catch(() => undefined);
+    return survey !== undefined && ownership.hasEnded(survey, clusterId, commitIndex);
   }
 
   async #follow(): Promise<never> {

@@ -4,7 +4,7 @@
  * heartbeat. An epoch is over with a final backup, or when its record stops changing.
  */
 import { descendsFrom, HoldfastError, isRecovered, oneLine, replaces } from '../base/index.ts';
-import type { Environment } from '../node/index.ts';
+import { wasBootstrappedBy, type Environment, type NodeId } from '../node/index.ts';
 import { ownerName, type Catalog } from './catalog.ts';
 import type { TimedStorage } from './timed-storage.ts';
 
@@ -12,9 +12,9 @@ export const HEARTBEAT_MS = 10_000;
 /** Measured by the observer's own clock, while it can write to the storage itself. */
 export const SILENT_MS: number = 3 * HEARTBEAT_MS;
 const PROBE = 'probe';
-const FIELDS = ['clusterName', 'clusterId', 'host', 'writer'] as const;
+const FIELDS = ['clusterName', 'clusterId', 'host', 'writer', 'replica'] as const;
 
-/** `clusterId` is empty until the bootstrap. `writer` identifies the process that wrote last. */
+/** `clusterId` is empty until `replica` has bootstrapped. `writer` is the last process to write. */
 type Owner = Readonly<Record<(typeof FIELDS)[number], string>>;
 
 export interface Survey extends Catalog {
@@ -24,9 +24,11 @@ export interface Survey extends Catalog {
 }
 
 export class Ownership {
+  /** The id of this process, if it is a replica that may bootstrap. */
+  replica = '';
   readonly #storage: TimedStorage;
   readonly #environment: Environment;
-  readonly #own: Omit<Owner, 'clusterId'>;
+  readonly #own: Omit<Owner, 'clusterId' | 'replica'>;
   #isProven = false;
   #beats = 0;
   /** The owner's record, and since when it has been the same. */
@@ -58,8 +60,7 @@ export class Ownership {
     const text = Buffer.concat(chunks).toString();
     const found = { ...catalog, epoch, owner: ownerIn(text) };
     this.checkName(found.owner.clusterName);
-    if (catalog.backups.some((one) => one.epoch === epoch && one.isFinal))
-      return { ...found, state: 'stopped' };
+    if (newest?.epoch === epoch && newest.isFinal) return { ...found, state: 'stopped' };
     if (this.isOwn(found, clusterId)) return { ...found, state: 'living' };
     await this.#storage.write(PROBE, PROBE, signal);
     this.#seen = seen?.text === text ? seen : { text, sinceMs: this.#environment.now() };
@@ -74,7 +75,19 @@ export class Ownership {
   }
 
   isOwn({ owner }: Pick<Survey, 'owner'>, clusterId: string): boolean {
-    return owner?.clusterId ? owner.clusterId === clusterId : owner?.writer === this.#own.writer;
+    if (owner?.clusterId !== '') return owner?.clusterId === clusterId;
+    // The leadership may move before the first heartbeat.
+    const { writer, replica } = owner;
+    return writer === this.#own.writer || wasBootstrappedBy(clusterId, [replica as NodeId]);
+  }
+
+  /** Whether this cluster has ended with a final backup that has its log up to `index`. */
+  hasEnded(survey: Survey, clusterId: string, index: number): boolean {
+    const { backups, owner, epoch } = survey;
+    const isOwn = this.isOwn(survey, clusterId);
+    const final = backups.find((one) => one.epoch === (isOwn ? epoch : epoch - 1));
+    const isNext = owner?.clusterId === '' || descendsFrom(owner?.clusterId ?? '', clusterId);
+    return (isOwn || isNext) && final?.isFinal === true && final.index >= index;
   }
 
   /**
@@ -93,7 +106,8 @@ export class Ownership {
 
   /** Sends a heartbeat, or begins an epoch, and resolves to that. Call it only if `mayOwn`. */
   async hold(survey: Survey, clusterId: string, signal: AbortSignal): Promise<number> {
-    const record = JSON.stringify({ ...this.#own, clusterId, beat: ++this.#beats });
+    const { replica } = this;
+    const record = JSON.stringify({ ...this.#own, clusterId, replica, beat: ++this.#beats });
     if (this.isOwn(survey, clusterId) && survey.state === 'living') {
       await this.#storage.write(ownerName(survey.epoch), record, signal);
       return survey.epoch;

@@ -1,7 +1,7 @@
 /** A new cluster's side: waits until the storage has no living owner, and loads its backup. */
 import { createHash } from 'node:crypto';
 import { ageText, ancestorsOfRestored, descendsFrom, HoldfastError } from '../base/index.ts';
-import { MalformedBytesError, messageOf, NewerFormatError } from '../base/index.ts';
+import { MalformedBytesError, messageOf, MIB, NewerFormatError } from '../base/index.ts';
 import type { LogStore } from '../log-store/index.ts';
 import { LOST_WRITES, writeSeed, type NodeId, type Seed } from '../node/index.ts';
 import { BackupDecoder } from '../protocol/index.ts';
@@ -180,7 +180,7 @@ export class Restorer {
       isTransferring = true;
     };
     try {
-      await storage.read(file.name, push, this.#closed, STALL_MS);
+      await storage.read(file.name, push, this.#closed, file.bytes < MIB ? undefined : STALL_MS);
       isTransferring = false;
       const { clusterId, clusterName } = decoder.finish();
       if (clusterId !== (ofCluster ?? clusterId)) return undefined;

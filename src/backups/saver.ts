@@ -55,9 +55,7 @@ export class Saver {
     const { lastIndex, role } = node.status();
     const index = role === 'stopped' ? node.appliedIndex : lastIndex;
     while (node.appliedIndex < index) await sleep(this.#context, APPLY_POLL_MS, signal);
-    // The response to an earlier attempt may have been lost, and the next cluster may have begun.
-    const isSaved = (one: BackupFile): boolean => one.isFinal && one.index === node.appliedIndex;
-    if (await this.#own(signal, isSaved)) await this.#save(isFinal, signal);
+    if (await this.#own(signal, true)) await this.#save(isFinal, signal);
   }
 
   async #keepOwning(signal: AbortSignal): Promise<never> {
@@ -67,13 +65,19 @@ export class Saver {
     }
   }
 
-  /** Resolves to false, and does nothing, if there is a backup that `makesNeedless`. */
-  async #own(signal: AbortSignal, makesNeedless?: (one: BackupFile) => boolean): Promise<boolean> {
+  /** Resolves to false, and does nothing, if the last backup is to be saved and exists. */
+  async #own(signal: AbortSignal, isLast = false): Promise<boolean> {
     const { ownership, storage } = this.#context;
     const { clusterId } = this.#source.node.status();
     this.#epoch = undefined;
     const survey = await ownership.survey(clusterId, signal);
-    if (makesNeedless !== undefined && survey.backups.some(makesNeedless)) return false;
+    const [{ appliedIndex }, [newest]] = [this.#source.node, survey.backups];
+    // The response to an earlier attempt may have been lost, and the next cluster may have begun.
+    if (isLast && ownership.hasEnded(survey, clusterId, appliedIndex)) return false;
+    // A new epoch would rank the state of a deposed leader above the final backup.
+    const isStopped = survey.state === 'stopped' && ownership.isOwn(survey, clusterId);
+    if (isStopped && newest!.index > appliedIndex)
+      throw new HoldfastError('not-leader', 'the final backup has writes that this node lacks');
     this.#otherCluster = '';
     if (ownership.mayOwn(survey, clusterId)) {
       this.#last = survey.backups[0];

@@ -7,12 +7,9 @@ export { replayStore, type ReplayedLog } from './apply/replay.ts';
 export { SKIP_TOKEN } from './apply/skip-token.ts';
 export { isToBeEmptied } from './members/member-updater.ts';
 export { checkNotOutdated, markOutdated, type OutdatedBy } from './members/outdated-store.ts';
-export {
-  beginSuccessor,
-  LOST_WRITES,
-  becomeSoleVoter,
-  type Survivor,
-} from './bootstrap/take-over.ts';
+export { beginSuccessor, becomeSoleVoter, type Survivor } from './bootstrap/take-over.ts';
+export { LOST_WRITES } from './bootstrap/take-over.ts';
+export { wasBootstrappedBy } from './bootstrap/shared-settings.ts';
 export { NodeLogger } from './runtime/node-logger.ts';
 export { bootstrapStatus, createNode } from './node.ts';
 export {

@@ -5,7 +5,7 @@
  *     open ──all leave──> sealed ──members are sealed──> saving ──final backup──> saved
  *       ^────────────────────┴───────a successor comes──────┘
  *
- * A sealed node accepts no write, also if it is elected later. So the backup lacks none.
+ * A sealed node accepts no write and renews no session, also if it is elected later.
  */
 import { STOP_STEP_MS, type ReplicaSummary } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
@@ -25,6 +25,8 @@ const LINGER_MS = 500;
 const DUE_MS = 2_000;
 /** A replica whose program has used up the hand-over's time stays for this much longer. */
 const AFTER_DRAIN_MS = DUE_MS + 1_000;
+/** How often a leaving replica without a leader looks for the final backup. */
+const LOOK_MS = 1_000;
 
 type Phase =
   | { readonly type: 'open' }
@@ -39,6 +41,7 @@ export class Closing {
   readonly #offers = new Map<string, { readonly offer: Offer; readonly atMs: number }>();
   #leadsSinceMs = Infinity;
   #drainedAtMs = Infinity;
+  #looksAtMs = -Infinity;
   #phase: Phase = { type: 'open' };
 
   constructor(backups: ReplicaBackups, environment: Environment) {
@@ -86,6 +89,14 @@ export class Closing {
     this.#leadsSinceMs = Infinity;
     if (step === 'saved') this.#enter({ type: step, untilMs: nowMs });
     else this.#enter(step === 'sealed' ? { type: step, sinceMs: nowMs } : { type: 'open' });
+  }
+
+  /** Call it while this replica leaves without a leader, which may have saved and ended. */
+  async lookForFinal(): Promise<void> {
+    if (this.#environment.now() < this.#looksAtMs) return;
+    this.#looksAtMs = Infinity;
+    if (await this.#backups.hasEnded()) this.follow('saved');
+    else this.#looksAtMs = this.#environment.now() + LOOK_MS;
   }
 
   /** @param isAlone whether it is certain that no other replica runs */

@@ -84,7 +84,7 @@ export interface ReplicaBackups {
    * undefined once it has. Call it repeatedly.
    * @param isDue whether nothing else prevents a bootstrap, so that it should claim
    */
-  bootstrapBlocker(isDue: boolean): string | undefined;
+  bootstrapBlocker(isDue: boolean, id: string): string | undefined;
   /** Loads the newest backup, if that has more than a survivor, which may have no data. */
   newerThan(
     own: LogPosition | undefined,
@@ -93,6 +93,8 @@ export interface ReplicaBackups {
   seal(isSealed: boolean): void;
   /** Saves the state of a sealed node. It retries until the signal aborts, and then rejects. */
   saveLast(isFinal: boolean, signal: AbortSignal): Promise<void>;
+  /** Resolves to whether the storage is known to have the final backup of this node's cluster. */
+  hasEnded(): Promise<boolean>;
   status(): BackupStatus | undefined;
   close(): void;
 }

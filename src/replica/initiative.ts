@@ -83,7 +83,7 @@ export class Initiative {
     // other at once.
     const isCertain = view.expected !== undefined || isAlone;
     const isDue = this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS + view.slackMs);
-    const reason = this.#parts.backups?.bootstrapBlocker(isDue);
+    const reason = this.#parts.backups?.bootstrapBlocker(isDue, view.id);
     const isMinor = blocker?.type === 'yields' || blocker?.type === 'may-not-create';
     if (reason && (blocker === undefined || isMinor)) return { type: 'backups', reason };
     if (isDue && reason === undefined) {

@@ -213,6 +213,9 @@ export class LeaderSideRunner implements LeaderService {
   }
 
   #serve(side: LeaderSide, waiters: readonly Waiter[]): void {
+    // Only the registry has a seal, so it is no part of the public interface.
+    if ('isSealed' in side && side.isSealed === true)
+      return settleAll(waiters, failure('stopped', 'all replicas are stopping'));
     if (this.servesQueries) {
       const time = this.#options.stamp();
       for (const waiter of waiters) {

@@ -50,7 +50,7 @@ const RECHECK_MS = 100;
 export class RegistryLeaderSide {
   readonly leases: SessionLeases;
   readonly machines: MachineTasks;
-  /** Whether clients' commands are rejected, since the final backup would lack them. */
+  /** Whether clients' commands and renewals fail, since the next cluster would not know them. */
   isSealed = false;
   /** Returns the current state, which a snapshot restore replaces. */
   readonly #state: () => RegistryState;
