@@ -44,8 +44,8 @@ export const registryMutants: readonly Mutant[] = [
     id: '45',
     breaks: 'a new leader gives sessions only half of their TTL',
     file: 'src/registry/leader/leases.js',
-    text: 'this.opened(session.id, session.ttlMs, time);',
-    replacement: 'this.opened(session.id, session.ttlMs / 2, time);',
+    text: 'this.opened(id, ttlMs, time',
+    replacement: 'this.opened(id, ttlMs / 2, time',
   },
   {
     id: '46',

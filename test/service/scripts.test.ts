@@ -15,6 +15,8 @@ const SECRET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_SECRET: 's'.repeat(32) };
 const entry = new URL('../../src/index.js', import.meta.url).href;
 const MODULE = `import { Holdfast, defineStateMachine } from '${entry}';
   import { setTimeout as sleep } from 'node:timers/promises';
+  import { untilWith } from '${new URL('../support/until.js', import.meta.url).href}';
+  const until = untilWith({ withinMs: 90_000, everyMs: 50 });
   const version = Number(process.env.VERSION ?? 1);
   const own = defineStateMachine({ name: 'own', version, state: () => ({}), apply() {} });
   const node = Holdfast.service('shop', { machines: { own } });
@@ -72,7 +74,7 @@ describe('processes of a service', { concurrency: 2 }, () => {
     assert.equal(await run(adds, { NODE_ENV: 'test' }), '1');
     const holds = `await registry.withLock('a', async () => {
       console.log('holds');
-      while ((await registry.lockQueue('a')).length < 2) await sleep(20);
+      await until('a waiter', async () => (await registry.lockQueue('a')).length > 1);
       await sleep(3000);
     });`;
     const server = start(SERVER + holds);
@@ -119,7 +121,10 @@ describe('processes of a service', { concurrency: 2 }, () => {
 
   test('[SERVICE-12] a later listener of SIGTERM is named, and finishes', async (t) => {
     const server = project(t).start(`${SERVER}
-      process.once('SIGTERM', async function flush() { await sleep(1500); console.log('flushed'); });`);
+      process.once('SIGTERM', async function flush() {
+        await sleep(1500);
+        console.log('flushed');
+      });`);
     await until('the warning', () => server.seen.err.includes('another listener, `flush`'));
     assert.deepEqual(await server.kill('SIGTERM'), [0, null]);
     assert.match(server.seen.out, /flushed/);
@@ -135,7 +140,7 @@ describe('processes of a service', { concurrency: 2 }, () => {
       const before = await token();
       await registry.put('old', '');
       console.log('ready');
-      while (await registry.get('old').catch(() => true)) await sleep(50);
+      await until('a new cluster', async () => !(await registry.get('old').catch(() => true)));
       console.log('grows', (await token()) > before);`,
       { HOLDFAST_ENDPOINTS: address },
     );

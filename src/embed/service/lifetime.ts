@@ -7,7 +7,7 @@ import { systemClientEnvironment } from '../../client/index.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
 import { alarms, MAX_TIMER_MS, systemTimers } from '../../system/index.ts';
 
-/** A pending call or watch always has a shorter timer. The renewals of sessions have longer ones. */
+/** A pending call or watch always has a shorter timer. Renewals of sessions have longer ones. */
 const WORK_MS = 2_000;
 
 export const backgroundEnvironment: ClientEnvironment = {
