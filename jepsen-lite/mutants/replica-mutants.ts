@@ -71,7 +71,7 @@ const bugs: readonly Mutant[] = [
     id: 'hand-over-skipped',
     breaks: 'a stopping replica exits before it is removed from the cluster',
     file: REPLICA,
-    text: 'const limitMs = hasData ? forMs',
+    text: 'const limitMs = hasData ? withDataMs',
     replacement: 'const limitMs = hasData ? 0',
   },
   {

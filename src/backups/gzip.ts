@@ -1,10 +1,11 @@
 /** Packs backups on their way to a storage. A simulation does without, since zlib has threads. */
 import { pipeline, type Transform } from 'node:stream';
-import { createGunzip, createGzip } from 'node:zlib';
+import { constants, createGunzip, createGzip } from 'node:zlib';
 import { HoldfastError, KIB, messageOf } from '../base/index.ts';
 import type { BackupStorage } from './storage.ts';
 
 const chunkSize = 256 * KIB;
+const level = constants.Z_BEST_SPEED;
 
 /** Returns a storage that packs and unpacks the files whose names end in `.gz`. */
 export function withGzip(storage: BackupStorage): BackupStorage {
@@ -16,7 +17,7 @@ export function withGzip(storage: BackupStorage): BackupStorage {
     read: (name, signal) =>
       through(name, storage.read(name, signal), () => createGunzip({ chunkSize })),
     write(name, chunks, signal) {
-      const packed = through(name, chunks, () => createGzip({ level: 1, chunkSize }));
+      const packed = through(name, chunks, () => createGzip({ level, chunkSize }));
       return storage.write(name, packed, signal);
     },
   };

@@ -130,11 +130,12 @@ export class Ownership {
 
 /** A damaged record counts as that of an unknown process. */
 function ownerIn(text: string): Owner {
-  let found: Record<string, string> = {};
+  let found: Record<string, unknown> = {};
   try {
     found = Object(JSON.parse(text));
   } catch {
     // See above.
   }
-  return Object.fromEntries(FIELDS.map((one) => [one, oneLine(`${found[one] ?? ''}`)])) as Owner;
+  const textOf = (name: string): string => (typeof found[name] === 'string' ? found[name] : '');
+  return Object.fromEntries(FIELDS.map((one) => [one, oneLine(textOf(one))])) as Owner;
 }

@@ -16,6 +16,8 @@ export interface BackupSource {
 
 const CHECK_MS = 1_000;
 const APPLY_POLL_MS = 10;
+/** A process that was blocked reads its waiting messages within this time. */
+const NEWS_MS = 50;
 /** Backups take at most this share of the time, and this much of the network on average. */
 const [MAX_SHARE, MAX_BYTES_PER_MS] = [1 / 20, KIB];
 const MAX_PAUSE_MS = 3_600_000;
@@ -52,10 +54,14 @@ export class Saver {
   /** Saves all entries up to the present end of the log. The node must accept no more writes. */
   async saveLast(isFinal: boolean, signal: AbortSignal): Promise<void> {
     const { node } = this.#source;
-    const { lastIndex, role } = node.status();
+    const { lastIndex, role, term } = node.status();
     const index = role === 'stopped' ? node.appliedIndex : lastIndex;
     while (node.appliedIndex < index) await sleep(this.#context, APPLY_POLL_MS, signal);
     if (await this.#own(signal, true)) await this.#save(isFinal, signal);
+    // If this process was blocked, another leader may have undone the seal.
+    await sleep(this.#context, NEWS_MS, signal);
+    if (node.status().term !== term)
+      throw new HoldfastError('not-leader', 'the leader has changed');
   }
 
   async #keepOwning(signal: AbortSignal): Promise<never> {

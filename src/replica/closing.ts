@@ -1,5 +1,5 @@
 /**
- * The stop of all replicas, if they have backups. The leader decides, and its placements tell the
+ * The stop of all replicas, if they have backups. The leader decides, and its placements notify the
  * others.
  *
  *     open ──all leave──> sealed ──members are sealed──> saving ──final backup──> saved
@@ -19,7 +19,7 @@ const COLLECT_MS = 1_500;
 const SILENT_MS = 10_000;
 /** How long the leader waits for the seals of members that do not respond. */
 const SEAL_MS = 1_000;
-/** How long the leader stays after the final backup, to tell the others. */
+/** How long the leader stays after the final backup, to notify the others. */
 const LINGER_MS = 500;
 /** The final backup begins this long before a member ends, whatever others still do. */
 const DUE_MS = 2_000;
@@ -87,6 +87,7 @@ export class Closing {
   follow(step: Placement['closing']): void {
     const nowMs = this.#environment.now();
     this.#leadsSinceMs = Infinity;
+    this.#offers.clear();
     if (step === 'saved') this.#enter({ type: step, untilMs: nowMs });
     else this.#enter(step === 'sealed' ? { type: step, sinceMs: nowMs } : { type: 'open' });
   }
@@ -123,7 +124,7 @@ export class Closing {
       this.#enter({ type: 'open' });
     } else if (phase.type === 'sealed') {
       const isAgreed = ofMembers.every((one) => one?.isSealed === true);
-      if (isAgreed || nowMs - phase.sinceMs >= SEAL_MS) this.#save();
+      if (isAgreed || nowMs - phase.sinceMs >= SEAL_MS) this.#save().catch(() => undefined);
     }
   }
 
@@ -133,16 +134,13 @@ export class Closing {
     this.#backups.close();
   }
 
-  #save(): void {
+  /** Rejects if the backup is given up. */
+  async #save(): Promise<void> {
     const ended = new AbortController();
     this.#enter({ type: 'saving', ended });
-    this.#backups.saveLast(true, ended.signal).then(
-      () => {
-        const untilMs = this.#environment.now() + (this.#offers.size > 1 ? LINGER_MS : 0);
-        if (!ended.signal.aborted) this.#enter({ type: 'saved', untilMs });
-      },
-      () => undefined,
-    );
+    await this.#backups.saveLast(true, ended.signal);
+    const untilMs = this.#environment.now() + (this.#offers.size > 1 ? LINGER_MS : 0);
+    if (!ended.signal.aborted) this.#enter({ type: 'saved', untilMs });
   }
 
   #enter(next: Phase): void {

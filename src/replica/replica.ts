@@ -198,8 +198,10 @@ export class Replica {
     this.#closing?.noteOffer(offer);
     const closing = this.#closing?.step;
     // After the final backup, a new replica belongs to the next cluster.
-    if (closing === 'saved' && offer.state === 'up') return { known };
-    const placement = autopilot?.place(offer);
+    const isLate = closing === 'saved' && offer.state === 'up';
+    const placement = isLate
+      ? { ...this.#placement!, waitsFor: 'the cluster has stopped' }
+      : autopilot?.place(offer);
     return { known, placement: placement && closing ? { ...placement, closing } : placement };
   }
 
@@ -345,6 +347,11 @@ export class Replica {
   #responded(response: OfferResponse): boolean {
     const { placement, clusterId } = response;
     if (this.#hasEnded || !this.#cluster.meet(response) || placement === undefined) return false;
+    if (placement.closing === 'saved' && this.#phase.handOver === undefined) {
+      // The copy of a late successor would keep the next cluster from beginning.
+      if (this.#cluster.boundId === '' && !this.#slot.isEmpty) this.#slot.discard();
+      return false;
+    }
     this.#cluster.resume();
     this.#closing?.follow(this.#phase.handOver && placement.closing);
     this.#placed(placement, clusterId);

@@ -47,7 +47,7 @@ function site(t: TestContext) {
   };
 }
 
-describe('automatic backups', { concurrency: 3 }, () => {
+describe('saving and restoring', { concurrency: 3 }, () => {
   test('[AUTO-1] changes are saved and thinned out, and an unchanged state is not', async (t) => {
     const { fixed, saved, storage } = site(t);
     const node = await fixed();
@@ -114,7 +114,9 @@ describe('automatic backups', { concurrency: 3 }, () => {
     const third = replica(discover, { handOver: 0 });
     assert.equal(await Promise.race([third, logs(/all backups are damaged/)]), true);
   });
+});
 
+describe('owners and storages', { concurrency: 3 }, () => {
   test('[AUTO-4] green waits for blue, and a fixed node takes nothing over', async (t) => {
     const { replica, fixed, logs, saved, storage } = site(t);
     const blue = await replica(await freeRange());
@@ -134,7 +136,7 @@ describe('automatic backups', { concurrency: 3 }, () => {
     assert.deepEqual([await saved(), readdirSync(storage.address)], before);
   });
 
-  test('[AUTO-5] a storage that is missing, hangs or has no conditions stops no node', async (t) => {
+  test('[AUTO-5] a missing, hanging or unconditional storage stops no node', async (t) => {
     const { fixed, replica, logs, root, storage, saved } = site(t);
     const missing = { backups: join(root, 'no', 'volume') };
     const careless = Object.assign(new DirectoryStorage(root), { create: async () => true });

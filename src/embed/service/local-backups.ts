@@ -59,11 +59,11 @@ export async function seedIfEmpty(origin: Origin, environment: Environment): Pro
   if (backups === undefined && file === undefined && mayCreate) return;
   const idle = new IdleStore(store, environment);
   // That error is about a store that a person has restored, which the node takes.
-  const stored = await readStoredMember(idle, environment)
-    .catch((error: HoldfastError) => {
-      if (error.code !== 'configuration-mismatch') throw error;
-    })
-    .finally(() => idle.release());
+  const stored = await readStoredMember(idle, environment).catch(async (error: HoldfastError) => {
+    await idle.release();
+    if (error.code !== 'configuration-mismatch') throw error;
+  });
+  await idle.release();
   if (stored?.clusterId !== '') return;
   if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return;
   if (!mayCreate) {
