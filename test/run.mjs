@@ -159,6 +159,7 @@ const LONG = [
   'test/jepsen-lite/simulation-machines.test.ts',
   'test/jepsen-lite/simulation-memory.test.ts',
   'test/jepsen-lite/simulation-neighbour.test.ts',
+  'test/jepsen-lite/simulation-backups.test.ts',
   'test/jepsen-lite/simulation-one-machine.test.ts',
   'test/jepsen-lite/simulation-operator.test.ts',
   'test/jepsen-lite/simulation-promises.test.ts',

@@ -1,4 +1,5 @@
 /** Every planted bug, sorted by number. */
+import { backupMutants } from './backup-mutants.ts';
 import { callMutants } from './call-mutants.ts';
 import { clusterMutants } from './cluster-mutants.ts';
 import { dialingMutants } from './dialing-mutants.ts';
@@ -40,6 +41,7 @@ const numbered = [
   ...dialingMutants,
   ...queueMutants,
   ...replicaMutants,
+  ...backupMutants,
   ...shareMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 

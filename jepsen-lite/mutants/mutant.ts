@@ -8,12 +8,14 @@ import type { Extra } from '../faults/extras.ts';
 
 /** The value of `Mutant.workload` that selects the runs of `jepsen-lite replicas`. */
 export const REPLICAS = 'replicas';
+/** The same for `jepsen-lite replicas --backups`. */
+export const BACKUPS = 'replicas --backups';
 /** The same for `jepsen-lite one-machine`. */
 export const ONE_MACHINE = 'one-machine';
 
-/** Whether the workload is one of these two, whose runs cannot be shrunk. */
+/** Whether the workload is one of these three, whose runs cannot be shrunk. */
 export function hasOwnCommand(workload: string | undefined): boolean {
-  return workload === REPLICAS || workload === ONE_MACHINE;
+  return workload === REPLICAS || workload === BACKUPS || workload === ONE_MACHINE;
 }
 
 /** One change of one file of the build. */

@@ -4,7 +4,7 @@
  */
 import type { SimulationResult } from '../simulation/run.ts';
 import type { RunOverrides } from '../simulation/configuration.ts';
-import { hasOwnCommand, REPLICAS } from './mutant.ts';
+import { BACKUPS, hasOwnCommand, REPLICAS } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
 
@@ -57,12 +57,15 @@ async function run(seed: number): Promise<FromTrial> {
   };
 }
 
+async function simulatorOf(workload: string) {
+  if (workload === REPLICAS) return (await import('../replicas/run.ts')).runReplicas;
+  if (workload === BACKUPS) return (await import('../replicas/backups/run.ts')).runBackups;
+  return (await import('../one-machine/run.ts')).runOneMachine;
+}
+
 async function runOfService(seed: number): Promise<FromTrial> {
   const workload = overrides.workload!;
-  const simulate =
-    workload === REPLICAS
-      ? (await import('../replicas/run.ts')).runReplicas
-      : (await import('../one-machine/run.ts')).runOneMachine;
+  const simulate = await simulatorOf(workload);
   const before = process.cpuUsage();
   const { nodes, faults, operations, durationMs, situations, violation } = await simulate({ seed });
   const cost = { simulatedMs: durationMs, cpuMs: cpuMsSince(before) };

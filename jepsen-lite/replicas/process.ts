@@ -91,6 +91,11 @@ export class ReplicaProcess implements SimulatedReplica {
     return this.#replica?.clusterId ?? '';
   }
 
+  get #isClusterSaved(): boolean {
+    const { backups, safety } = this.#fleet;
+    return backups?.hasFinalOf(safety.cluster.membership?.clusterId ?? '') === true;
+  }
+
   get #budget(): StateBudget | undefined {
     const { stateBytes } = this.setup;
     return stateBytes === undefined ? undefined : { heapBytes: stateBytes, totalBytes: stateBytes };
@@ -222,7 +227,8 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   async #emptyStore(): Promise<void> {
-    if (!this.incarnation.over) this.#fleet.safety.givesUp(this, 'emptied');
+    if (!this.incarnation.over && !this.#isClusterSaved)
+      this.#fleet.safety.givesUp(this, 'emptied');
     await this.#idle.empty();
     this.view.emptied();
   }

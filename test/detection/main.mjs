@@ -40,7 +40,9 @@ async function sideOf(name, directory) {
   const { mutants } = await load('index.js');
   const { MutantRunner } = await load('runner.js');
   const bugs = mutants.filter(
-    (bug) => bug.noticedBy === undefined && !['replicas', 'one-machine'].includes(bug.workload),
+    (bug) =>
+      bug.noticedBy === undefined &&
+      !['replicas', 'replicas --backups', 'one-machine'].includes(bug.workload),
   );
   const path = join(DIRECTORY, `${name}-${firstSeed}-${budgetMs}.json`);
   return {

@@ -75,6 +75,7 @@ test('[KIT-410] each group of promises has a row, and what the rows name exists'
     ...EXTRAS,
     'simulate',
     'replicas',
+    'replicas --backups',
     'one-machine',
     'real --machine',
     'crash-images',

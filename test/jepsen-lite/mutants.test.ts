@@ -8,7 +8,7 @@ import { SITUATIONS } from '../../jepsen-lite/simulation/sometimes.ts';
 import { mutants } from '../../jepsen-lite/mutants/index.ts';
 import { resultsPage } from '../../jepsen-lite/mutants/results-page.ts';
 import { summaryOf } from '../../jepsen-lite/mutants/results-text.ts';
-import { ONE_MACHINE, REPLICAS } from '../../jepsen-lite/mutants/mutant.ts';
+import { BACKUPS, ONE_MACHINE, REPLICAS } from '../../jepsen-lite/mutants/mutant.ts';
 import { parseMutants } from '../../jepsen-lite/mutants/mutant-file.ts';
 import type { MutantResult } from '../../jepsen-lite/mutants/outcome.ts';
 import { PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
@@ -26,7 +26,7 @@ function mutantFile(name: string, ...content: readonly unknown[]): string {
 
 test('[KIT-7] each mutant has its own id, and names what exists', () => {
   assert.equal(new Set(mutants.map(({ id }) => id)).size, mutants.length);
-  const workloads = [undefined, REPLICAS, ONE_MACHINE, ...Object.keys(simulatedWorkloads)];
+  const workloads = [undefined, REPLICAS, BACKUPS, ONE_MACHINE, ...Object.keys(simulatedWorkloads)];
   for (const { id, workload, noticedBy } of mutants) {
     assert.ok(workloads.includes(workload), id);
     assert.ok(noticedBy === undefined || Object.hasOwn(SITUATIONS, noticedBy.name), id);

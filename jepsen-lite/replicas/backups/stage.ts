@@ -1,5 +1,6 @@
 /** Two groups of replicas with one storage of backups, and the checks that hold in every story. */
 import { SimulatedProcess } from '../../simulation/process-clock.ts';
+import type { SimulatedReplica } from '../fleet-view.ts';
 import { Fleet } from '../fleet.ts';
 import { Orchestrator } from '../orchestrator.ts';
 import type { Scenario } from '../scenario.ts';
@@ -31,8 +32,8 @@ export class BackupStage {
   /** Whether a replica has logged that the final backup has failed. */
   lacksFinal = false;
   readonly #clock: SimulatedProcess;
-  /** The date up to which the cluster that begins has to have all writes; undefined if none does. */
-  #begins: { keptUntil: number; readonly atMs: number; isSurvivor: boolean } | undefined;
+  /** The date up to which the latest cluster has to have all writes, and who has begun it. */
+  #begins: { keptUntil: number; isSurvivor: boolean } | undefined;
 
   constructor(site: Site, scenario: Scenario) {
     const { dice, world } = site;
@@ -78,8 +79,9 @@ export class BackupStage {
     ms: number = HEAL_MS,
   ): Promise<void> {
     if ((await this.until(isMet, ms)) || this.isOver) return;
-    const all = [this.blue, this.green].flatMap(({ fleet }) => fleet.all());
-    const waits = all.map(({ id, waitsFor }) => `${id}: ${waitsFor || 'ready'}`).join('; ');
+    const waits = this.#all()
+      .map(({ id, waitsFor }) => `${id}: ${waitsFor || 'ready'}`)
+      .join('; ');
     this.site.violations.report(check, `not within ${Math.round(ms)} ms: ${what}. ${waits}`);
   }
 
@@ -95,8 +97,12 @@ export class BackupStage {
     await this.must('saves-again', 'a backup is saved', isSaved);
   }
 
+  #all(): SimulatedReplica[] {
+    return [...this.blue.fleet.all(), ...this.green.fleet.all()];
+  }
+
   #group(fleet: Fleet): Group {
-    const { dice, world } = this.site;
+    const { dice } = this.site;
     fleet.backups = {
       everyMs: this.everyMs,
       storageOf: (replica) => this.storage.clientOf(replica),
@@ -105,7 +111,7 @@ export class BackupStage {
     };
     fleet.safety.onNewCluster = (survivor) => {
       const keptUntil = Math.max(0, ...this.storage.backups.map(({ savedAt }) => savedAt));
-      this.#begins = { keptUntil, atMs: world.now, isSurvivor: survivor !== undefined };
+      this.#begins = { keptUntil, isSurvivor: survivor !== undefined };
     };
     return { fleet, orchestrator: new Orchestrator(fleet) };
   }
@@ -121,7 +127,7 @@ export class BackupStage {
     // The age is rounded.
     const stated = isFinal ? Infinity : this.date - 1_000 * Number(seconds ?? Infinity) - 500;
     const keptUntil = Math.max(this.#begins.keptUntil, stated);
-    this.#begins = { ...this.#begins, keptUntil, isSurvivor: false };
+    this.#begins = { ...this.#begins, keptUntil };
   }
 
   #observe(fleet: Fleet): void {
@@ -136,9 +142,7 @@ export class BackupStage {
 
   /** Checks what the probes and an anonymous `status` show. */
   checkPublicTexts(): void {
-    for (const { id, waitsFor, otherCluster } of [this.blue, this.green].flatMap(({ fleet }) =>
-      fleet.all(),
-    )) {
+    for (const { id, waitsFor, otherCluster } of this.#all()) {
       const text = waitsFor + otherCluster;
       if (text.includes(PRIVATE)) this.site.violations.report('says-why', `${id} shows: ${text}`);
     }

@@ -32,8 +32,8 @@ function signalAll({ blue, site }: BackupStage, withinMs: number, keepsDisks = f
   if (!keepsDisks) orchestrator.size = 0;
   for (const pod of orchestrator.pods) {
     pod.isDeleted = !keepsDisks;
-    const stop = (): void => (keepsDisks ? orchestrator.terminate(pod) : orchestrator.delete(pod));
-    site.world.after(withinMs * site.dice.random(), stop);
+    const send = (): void => (keepsDisks ? orchestrator.terminate(pod) : orchestrator.delete(pod));
+    site.world.after(withinMs * site.dice.random(), send);
   }
   return (): boolean => processes.every(({ incarnation }) => incarnation.over);
 }
@@ -43,9 +43,11 @@ async function stopAll(stage: BackupStage): Promise<void> {
   const { dice, world } = stage.site;
   const spreadMs = dice.pick([0, 0, 300, 5_000]);
   const [sinceMs, haveEnded] = [world.now, signalAll(stage, spreadMs)];
-  if (await stage.until(haveEnded, spreadMs + stage.drainMs + PROMPT_MS)) return;
+  const isPrompt = await stage.until(haveEnded, spreadMs + stage.drainMs + PROMPT_MS);
   const hasFaults = stage.storage.faultAtMs > sinceMs - 3_000;
-  await stage.must('stops-promptly', 'all end', haveEnded, hasFaults ? 2 * HAND_OVER_MS : 1);
+  if (!isPrompt && !hasFaults && !stage.isOver)
+    stage.site.violations.report('stops-promptly', 'the stop of all takes too long');
+  await stage.must('stops-promptly', 'all end', haveEnded);
   // Such a drain leaves the backup 7 s, which the faults may use up.
   stage.mayLose ||= stage.drainMs === HAND_OVER_MS && stage.lacksFinal;
 }
@@ -116,9 +118,29 @@ async function frozenStop(stage: BackupStage): Promise<Group> {
   return start(next);
 }
 
+/** The leader wakes when the others have gone on without it, and have saved a final backup. */
+async function staleLeader(stage: BackupStage): Promise<Group> {
+  const { leader, membership } = stage.blue.fleet.safety.cluster;
+  if ((membership?.voters.length ?? 0) < 3) return await stop(stage);
+  leader?.incarnation.freeze();
+  await stage.pass(stage.site.dice.between(0, 6_000));
+  stage.drainMs = Math.min(stage.drainMs, 3_000);
+  const haveEnded = signalAll(stage, 0);
+  await stage.until(() => stage.blue.fleet.all().length <= 1, HAND_OVER_MS + PROMPT_MS);
+  leader?.incarnation.endPause();
+  stage.storage.faultOf = () => undefined;
+  await stage.must('stops-promptly', 'all end', haveEnded, stage.drainMs + PROMPT_MS);
+  return start(stage.blue);
+}
+
 async function successors(stage: BackupStage): Promise<Group> {
-  const haveEnded = signalAll(stage, stage.site.dice.pick([0, 300, 5_000]));
-  await duringStop(stage);
+  const { dice } = stage.site;
+  const haveEnded = signalAll(stage, dice.pick([0, 300, 5_000]));
+  if (dice.chance(0.25)) {
+    // Only the hand-over can keep the data then.
+    removeStorage(stage, 30_000);
+    await stage.pass(dice.between(0, 4_000));
+  } else await duringStop(stage);
   start(stage.blue);
   await stage.must('stops-promptly', 'all end', haveEnded);
   return stage.blue;
@@ -136,9 +158,12 @@ async function shortLife(stage: BackupStage): Promise<Group> {
   const { dice } = stage.site;
   await stopAll(stage);
   const { safety } = start(stage.blue).fleet;
-  const former = safety.cluster;
-  await stage.must('serves-again', 'a cluster begins', () => safety.cluster !== former);
-  if (dice.chance(0.5)) removeStorage(stage, dice.between(500, 2_500));
+  const former = stage.witnesses.length;
+  const [before, isEarly] = [safety.cluster, dice.chance(0.3)];
+  const hasBegun = (): boolean =>
+    isEarly ? safety.cluster !== before : stage.witnesses.length > former;
+  await stage.must('serves-again', 'a cluster begins', hasBegun);
+  if (dice.chance(0.6)) removeStorage(stage, dice.between(500, 8_000));
   await stage.pass(dice.magnitude(20, 5_000));
   stage.drainMs = Math.min(stage.drainMs, 3_000);
   await stopAll(stage);
@@ -183,7 +208,8 @@ async function blueGreen(stage: BackupStage): Promise<Group> {
   const { dice } = stage.site;
   start(stage.green);
   await stage.pass(dice.between(0, 8_000));
-  if (dice.chance(0.3)) {
+  const hasOutage = dice.chance(0.3);
+  if (hasOutage) {
     // Blue's silence in an outage is no sign of its end.
     removeStorage(stage, 35_000);
     await stage.pass(60_000);
@@ -215,8 +241,19 @@ async function ownerReturns(stage: BackupStage): Promise<Group> {
 }
 
 const STORIES = [
-  ...[stop, stop, frozenStop, frozenStop, successors, successors, restart, shortLife],
-  ...[deploy, kill, survivor, blueGreen, ownerReturns],
+  stop,
+  staleLeader,
+  frozenStop,
+  frozenStop,
+  successors,
+  successors,
+  restart,
+  shortLife,
+  deploy,
+  kill,
+  survivor,
+  blueGreen,
+  ownerReturns,
 ];
 
 /** Starts the service, and lets it go through one story. Consecutive seeds take turns. */

@@ -1,0 +1,29 @@
+/** Bugs of automatic backups. */
+import { BACKUPS, type Mutant } from './mutant.ts';
+
+export const backupMutants: readonly Mutant[] = [
+  {
+    id: 'seal-accepts-writes',
+    breaks: 'writes are acknowledged during the final backup',
+    file: 'src/registry/leader/leader-side.js',
+    text: 'this.isSealed && isLeader',
+    replacement: 'false',
+    workload: BACKUPS,
+  },
+  {
+    id: 'owner-ignored',
+    breaks: 'new replicas claim the backups of a living cluster',
+    file: 'src/backups/ownership.js',
+    text: 'sinceMs >= SILENT_MS',
+    replacement: 'sinceMs >= 0',
+    workload: BACKUPS,
+  },
+  {
+    id: 'restore-frees-locks',
+    breaks: 'a cluster that begins from a backup grants locks that are still held',
+    file: 'src/backups/restorer.js',
+    text: 'machine.beginHold(isFinal ? Infinity : silentMs)',
+    replacement: 'machine.view',
+    workload: BACKUPS,
+  },
+];
