@@ -1,5 +1,5 @@
 /** The automatic backups of one process. They outlive the nodes that it starts and stops. */
-import { ageText, messageOf, oneLine, type BackupStatus } from '../base/index.ts';
+import { ageText, descendsFrom, messageOf, oneLine, type BackupStatus } from '../base/index.ts';
 import type { LogStore } from '../log-store/index.ts';
 import type { Environment, NodeId } from '../node/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
@@ -101,12 +101,21 @@ export class AutoBackups implements ReplicaBackups {
     }
   }
 
-  async hasEnded(): Promise<boolean> {
-    const { ownership } = this.#context;
-    const { clusterId = '', commitIndex = 0 } = this.#source?.node.status() ?? {};
-    if (clusterId === '') return false;
-    const survey = await ownership.survey(clusterId, this.#closed.signal).catch(() => undefined);
-    return survey !== undefined && ownership.hasEnded(survey, clusterId, commitIndex);
+  async hasEnded(rescues: boolean): Promise<boolean> {
+    const [{ ownership }, { signal }, source] = [this.#context, this.#closed, this.#source];
+    const { clusterId = '', commitIndex = 0 } = source?.node.status() ?? {};
+    if (source === undefined || clusterId === '') return false;
+    const survey = await ownership.survey(clusterId, signal).catch(() => undefined);
+    if (survey === undefined) return false;
+    const saver = new Saver(this.#context, source);
+    if (rescues) await this.#attempt('save', signal, () => saver.rescue(survey, signal));
+    return ownership.hasEnded(survey, clusterId, commitIndex);
+  }
+
+  /** Resolves to whether the storage shows that a later cluster has begun from this one. */
+  async hasSuccessor(clusterId: string, signal: AbortSignal): Promise<boolean> {
+    const survey = await this.#context.ownership.survey(clusterId, signal).catch(() => undefined);
+    return descendsFrom(survey?.owner?.clusterId ?? '', clusterId);
   }
 
   async #follow(): Promise<never> {

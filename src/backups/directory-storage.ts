@@ -1,9 +1,8 @@
 /** Backups in a directory, such as a mounted network volume. */
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { link, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { lacksDirectorySync } from '../base/index.ts';
+import { HoldfastError, lacksDirectorySync } from '../base/index.ts';
 import { dateNow } from '../system/index.ts';
 import { rename } from '../system/rename.ts';
 import type { BackupStorage, StoredFile } from './storage.ts';
@@ -23,12 +22,17 @@ export class DirectoryStorage implements BackupStorage {
   readonly address: string;
   /** A process that only reads deletes no abandoned files. */
   #isWriter = false;
+  readonly #pending = new Set<{ readonly signal: AbortSignal | undefined }>();
 
   constructor(path: string) {
     this.address = resolve(path);
   }
 
-  async list(): Promise<StoredFile[]> {
+  list(signal?: AbortSignal): Promise<StoredFile[]> {
+    return this.#guarded(signal, () => this.#list());
+  }
+
+  async #list(): Promise<StoredFile[]> {
     const files: StoredFile[] = [];
     for (const name of await readdir(this.address)) {
       const found = await stat(join(this.address, name)).catch(ignoring('ENOENT'));
@@ -40,23 +44,38 @@ export class DirectoryStorage implements BackupStorage {
     return files;
   }
 
-  read(name: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
-    return createReadStream(join(this.address, name), { signal });
+  async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const file = await this.#guarded(signal, () => open(join(this.address, name)));
+    yield* file.createReadStream();
   }
 
   write(name: string, chunks: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
-    return this.#publish(name, chunks, signal, rename);
+    return this.#guarded(signal, () => this.#publish(name, chunks, signal, rename));
   }
 
-  async create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
-    // Not its parents: without them, a volume is missing or the path is wrong.
-    await mkdir(this.address, 0o700).catch(ignoring('EEXIST'));
-    const created = this.#publish(name, bytes, signal, link).then(() => true, ignoring('EEXIST'));
-    return (await created) === true;
+  create(name: string, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
+    return this.#guarded(signal, async () => {
+      // Not its parents: without them, a volume is missing or the path is wrong.
+      await mkdir(this.address, 0o700).catch(ignoring('EEXIST'));
+      const created = this.#publish(name, bytes, signal, link);
+      return (await created.then(() => true, ignoring('EEXIST'))) === true;
+    });
   }
 
-  delete(name: string): Promise<void> {
-    return rm(join(this.address, name), { force: true });
+  delete(name: string, signal?: AbortSignal): Promise<void> {
+    return this.#guarded(signal, () => rm(join(this.address, name), { force: true }));
+  }
+
+  /**
+   * Begins nothing while a call that has timed out is pending. On a network volume that is away,
+   * each would block one of the four threads that the program has for all files and DNS.
+   */
+  async #guarded<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+    const isStuck = [...this.#pending].some((one) => one.signal?.reason?.code === 'timeout');
+    if (isStuck) throw new HoldfastError('timeout', 'its file system does not respond');
+    const call = { signal };
+    this.#pending.add(call);
+    return await work().finally(() => this.#pending.delete(call));
   }
 
   async #publish(

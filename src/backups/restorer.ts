@@ -16,6 +16,7 @@ import { STALL_MS } from './timed-storage.ts';
 const POLL_MS = 1_000;
 /** A survivor with data goes on without a storage that has failed for this long. */
 const SURVIVOR_WAIT_MS = 10_000;
+const TO_GO_BACK = 'To begin from an older backup, move the newer files away';
 
 interface Loaded {
   readonly file: BackupFile;
@@ -195,7 +196,8 @@ export class Restorer {
         : code === 'corrupt-data';
       if (!isDamaged && isTransferring) throw cause;
       const text = `the backup ${file.name} in ${storage.address}`;
-      if (!isDamaged) return new HoldfastError(code, `${text}: ${messageOf(cause)}`, { cause });
+      if (!isDamaged)
+        return new HoldfastError(code, `${text}: ${messageOf(cause)}. ${TO_GO_BACK}`, { cause });
       environment.log('error', `${text} is damaged, so an older one is tried: ${messageOf(cause)}`);
       return undefined;
     }

@@ -5,7 +5,7 @@ import { BackupDecoder, encodeBackup } from '../protocol/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import { backupName, outdated, type BackupFile } from './catalog.ts';
 import { dateOf, sleep, type BackupContext } from './context.ts';
-import { HEARTBEAT_MS } from './ownership.ts';
+import { HEARTBEAT_MS, type Survey } from './ownership.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 /** A node with its state. Both are read at each use, since a reinstall replaces them. */
@@ -64,6 +64,15 @@ export class Saver {
       throw new HoldfastError('not-leader', 'the leader has changed');
   }
 
+  /** Saves what a node without a leader has applied, if no backup has that. */
+  async rescue(survey: Survey, signal: AbortSignal): Promise<void> {
+    const { node } = this.#source;
+    const isOwn = this.#context.ownership.isOwn(survey, node.status().clusterId);
+    const hasMore = node.appliedIndex > (survey.backups[0]?.index ?? 0);
+    this.#epoch = survey.epoch;
+    if (isOwn && survey.state === 'living' && hasMore) await this.#save(false, signal);
+  }
+
   async #keepOwning(signal: AbortSignal): Promise<never> {
     for (;;) {
       const isOwned = await this.#context.attempt('access', signal, () => this.#own(signal));
@@ -87,7 +96,9 @@ export class Saver {
     this.#otherCluster = '';
     if (ownership.mayOwn(survey, clusterId)) {
       this.#last = survey.backups[0];
-      this.#epoch = await ownership.hold(survey, clusterId, signal);
+      const isOwn = ownership.isOwn(survey, clusterId);
+      const holding = ownership.hold(survey, clusterId, signal);
+      this.#epoch = await (isOwn ? this.#orMakeRoom(holding, survey.epoch, signal) : holding);
       return true;
     }
     const other = `another cluster, last seen on ${survey.owner?.host}`;
@@ -101,7 +112,9 @@ export class Saver {
     const { environment, everyMs, attempt } = this.#context;
     for (let notBeforeMs = -Infinity, thinAtMs = Infinity; ;) {
       if (environment.now() >= thinAtMs) {
-        const isThinned = await attempt('thin', signal, () => this.#thin(signal));
+        const isThinned = await attempt('thin', signal, () =>
+          this.#thin(THIN_FROM, this.#epoch, signal),
+        );
         thinAtMs = isThinned ? Infinity : environment.now() + everyMs;
       }
       await sleep(this.#context, Math.min(CHECK_MS, everyMs), signal);
@@ -153,7 +166,8 @@ export class Saver {
     const origin = { clusterName, clusterId, node: node.id, revision, index, time, savedAt };
     const stallMs = registry.snapshotBytes < MIB ? undefined : STALL_MS;
     try {
-      await storage.write(name, encodeBackup(origin, chunks()), signal, stallMs);
+      const writing = storage.write(name, encodeBackup(origin, chunks()), signal, stallMs);
+      await this.#orMakeRoom(writing, epoch, signal);
     } finally {
       snapshot.return?.();
     }
@@ -162,12 +176,20 @@ export class Saver {
     environment.log('info', `saved the backup ${name} in ${storage.address}`);
   }
 
+  /** A write that the storage rejects may fit once the outdated files are gone. */
+  #orMakeRoom<T>(writing: Promise<T>, epoch: number, signal: AbortSignal): Promise<T> {
+    return writing.catch((error: unknown) => {
+      if (!(error instanceof HoldfastError)) this.#thin(1, epoch, signal).catch(() => undefined);
+      throw error;
+    });
+  }
+
   /** Deletes only after it has read the newest backup whole, so that a good one always stays. */
-  async #thin(signal: AbortSignal): Promise<void> {
+  async #thin(from: number, epoch: number | undefined, signal: AbortSignal): Promise<void> {
     const { storage } = this.#context;
     const catalog = await storage.catalog(signal);
     const names = outdated(catalog);
-    if (names.length < THIN_FROM || catalog.owners[0] !== this.#epoch) return;
+    if (names.length < from || catalog.owners[0] !== epoch) return;
     const decoder = new BackupDecoder(() => undefined);
     await storage.read(catalog.backups[0]!.name, (chunk) => decoder.push(chunk), signal, STALL_MS);
     decoder.finish();

@@ -5,7 +5,7 @@ import { onAbort } from '../system/index.ts';
 import { catalogOf, type Catalog } from './catalog.ts';
 import type { BackupStorage } from './storage.ts';
 
-/** A call gets three times as long as the last one took, within these bounds. */
+/** A call gets three times as long as the last one, or the last of its kind, within these bounds. */
 const [MIN_CALL_MS, MAX_CALL_MS] = [3_000, 20_000];
 /** A backup's transfer is given up after this long without progress. */
 export const STALL_MS = 60_000;
@@ -15,6 +15,7 @@ export class TimedStorage {
   readonly #storage: BackupStorage;
   readonly #environment: Environment;
   #callMs = MAX_CALL_MS;
+  readonly #callMsByKind = new Map<string, number>();
 
   constructor(storage: BackupStorage, environment: Environment) {
     this.address = storage.address;
@@ -23,15 +24,15 @@ export class TimedStorage {
   }
 
   async catalog(signal: AbortSignal): Promise<Catalog> {
-    return catalogOf(await this.#call(signal, (own) => this.#storage.list(own)));
+    return catalogOf(await this.#call('list', signal, (own) => this.#storage.list(own)));
   }
 
   create(name: string, text: string, signal: AbortSignal): Promise<boolean> {
-    return this.#call(signal, (own) => this.#storage.create(name, Buffer.from(text), own));
+    return this.#call('write', signal, (own) => this.#storage.create(name, Buffer.from(text), own));
   }
 
   delete(name: string, signal: AbortSignal): Promise<void> {
-    return this.#call(signal, (own) => this.#storage.delete(name, own));
+    return this.#call('delete', signal, (own) => this.#storage.delete(name, own));
   }
 
   /** @param stallMs for a large file */
@@ -47,7 +48,7 @@ export class TimedStorage {
         push(chunk);
       }
     };
-    return this.#call(signal, read, stallMs);
+    return this.#call(name.endsWith('.gz') ? 'download' : 'read', signal, read, stallMs);
   }
 
   /** @param stallMs for a large file */
@@ -63,18 +64,26 @@ export class TimedStorage {
         yield chunk;
       }
     }
-    return this.#call(signal, (own, on) => this.#storage.write(name, chunks(on), own), stallMs);
+    const kind = typeof content === 'string' ? 'write' : 'upload';
+    return this.#call(
+      kind,
+      signal,
+      (own, on) => this.#storage.write(name, chunks(on), own),
+      stallMs,
+    );
   }
 
   /** `work` may call `progressed`, which renews the deadline, and throws after it. */
   async #call<T>(
+    kind: string,
     signal: AbortSignal,
     work: (signal: AbortSignal, progressed: () => void) => Promise<T>,
     stallMs?: number,
   ): Promise<T> {
     signal.throwIfAborted();
     const own = new AbortController();
-    const [begunAtMs, limitMs] = [this.#environment.now(), stallMs ?? this.#callMs];
+    const begunAtMs = this.#environment.now();
+    const limitMs = stallMs ?? Math.max(this.#callMs, this.#callMsByKind.get(kind) ?? 0);
     let cancel: (() => void) | undefined;
     const progressed = (): void => {
       own.signal.throwIfAborted();
@@ -98,6 +107,7 @@ export class TimedStorage {
       ignoreAbort();
       const nextMs = Math.ceil(3 * (this.#environment.now() - begunAtMs));
       if (!stallMs) this.#callMs = Math.min(MAX_CALL_MS, Math.max(MIN_CALL_MS, nextMs));
+      this.#callMsByKind.set(kind, this.#callMs);
     }
   }
 }

@@ -301,6 +301,11 @@ export class RegistryClient implements Registry {
     return this.#calls.revision(options);
   }
 
+  /** Resolves when no function of `withLock` runs, or after `forMs`. */
+  lockFunctionsEnd(forMs: number): Promise<void> {
+    return this.#lockCalls.functionsEnd(forMs);
+  }
+
   close(): Promise<void> {
     return this.#closing.run(() => this.#close());
   }

@@ -105,7 +105,7 @@ export interface Listeners {
   readonly http: HttpListener;
   readonly etcd: EtcdApiServer | undefined;
   readonly backups?: AutoBackups | undefined;
-  readonly hooks?: Pick<ServerHooks, 'downtime' | 'environment'>;
+  readonly hooks?: Pick<ServerHooks, 'downtime' | 'environment' | 'delaysMachines'>;
 }
 
 /** The callbacks and metrics that a replica passes to each node that it starts. */

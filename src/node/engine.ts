@@ -148,7 +148,13 @@ export class Engine {
     this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew, spares });
     const hasUnsavedDrop = (): boolean => this.saver.hasUnsavedDrop;
     this.machines = this.#part(
-      new MachineVersions(runtime, options.stateMachine, this.level, hasUnsavedDrop),
+      new MachineVersions(
+        runtime,
+        options.stateMachine,
+        this.level,
+        hasUnsavedDrop,
+        options.delaysMachines,
+      ),
     );
     this.#part(this.level);
     this.changes = this.#part(

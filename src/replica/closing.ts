@@ -27,6 +27,8 @@ const DUE_MS = 2_000;
 const AFTER_DRAIN_MS = DUE_MS + 1_000;
 /** How often a leaving replica without a leader looks for the final backup. */
 const LOOK_MS = 1_000;
+/** After this long without a leader, it saves a backup of its own. */
+const RESCUE_MS = 3_000;
 
 type Phase =
   | { readonly type: 'open' }
@@ -93,10 +95,10 @@ export class Closing {
   }
 
   /** Call it while this replica leaves without a leader, which may have saved and ended. */
-  async lookForFinal(): Promise<void> {
+  async lookForFinal(leaderlessMs: number): Promise<void> {
     if (this.#environment.now() < this.#looksAtMs) return;
     this.#looksAtMs = Infinity;
-    if (await this.#backups.hasEnded()) this.follow('saved');
+    if (await this.#backups.hasEnded(leaderlessMs >= RESCUE_MS)) this.follow('saved');
     else this.#looksAtMs = this.#environment.now() + LOOK_MS;
   }
 

@@ -93,8 +93,11 @@ export interface ReplicaBackups {
   seal(isSealed: boolean): void;
   /** Saves the state of a sealed node. It retries until the signal aborts, and then rejects. */
   saveLast(isFinal: boolean, signal: AbortSignal): Promise<void>;
-  /** Resolves to whether the storage is known to have the final backup of this node's cluster. */
-  hasEnded(): Promise<boolean>;
+  /**
+   * Resolves to whether the storage is known to have the final backup of this node's cluster.
+   * @param rescues whether to save what this node has applied otherwise, since no leader will
+   */
+  hasEnded(rescues: boolean): Promise<boolean>;
   status(): BackupStatus | undefined;
   close(): void;
 }

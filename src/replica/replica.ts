@@ -335,7 +335,8 @@ export class Replica {
     const phase = this.#phase;
     if (wait !== undefined && phase.type === 'ready')
       this.#notices.lacksLeader(waitsFor(wait), nowMs - (this.#leaderlessSinceMs ?? nowMs));
-    if (phase.type === 'leaving' && !hasLeader) void this.#closing?.lookForFinal();
+    if (phase.type === 'leaving' && !hasLeader)
+      void this.#closing?.lookForFinal(nowMs - this.#leaderlessSinceMs!);
     if (phase.type === 'leaving') this.#endIfDue(phase.handOver);
     // The next cluster may begin, so this one must serve no reads to a program that drains.
     else if (this.#closing?.isOver === true) void this.#slot.close(false).catch(() => undefined);

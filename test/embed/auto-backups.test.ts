@@ -2,10 +2,17 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { catalogOf, DirectoryStorage } from '../../src/backups/index.ts';
-import { connect, Holdfast, inspectBackup, MemoryLogStore } from '../../src/index.ts';
+import {
+  connect,
+  defineStateMachine,
+  Holdfast,
+  inspectBackup,
+  MemoryLogStore,
+} from '../../src/index.ts';
 import type { HoldfastNode, ReplicaOptions } from '../../src/index.ts';
 import { freeRange } from '../support/ports.ts';
 import { untilWith } from '../support/until.ts';
@@ -163,5 +170,69 @@ describe('owners and storages', { concurrency: 3 }, () => {
       assert.equal((await node.jobs.list()).length, i + 1);
     }
     await logs(/It is final/);
+    await using old = Holdfast.service('moving', {
+      ...common,
+      discover: 'local',
+      data: join(root, 'one'),
+    });
+    for (const _ of [1, 2]) await assert.rejects(old.start(), /is out of date/);
+  });
+
+  test('[AUTO-9] a survivor saves what it has, when it stops without a leader', async (t) => {
+    const { replica, saved, storage } = site(t);
+    const discover = await freeRange();
+    const options = { manualRecovery: true, backupInterval: '1h' };
+    const [last, ...others] = await Promise.all([1, 2, 3].map(() => replica(discover, options)));
+    await until('three vote', () => last!.status().membership?.voters.length === 3);
+    await until('a first backup', async () => (await saved()).length > 0);
+    await last!.registry.put('late', '');
+    const index = Math.max(...others.map((one) => one.status().commitIndex));
+    await until('it is applied', () => last!.status().appliedIndex >= index);
+    await Promise.all(others.map((one) => one.stop({ handOver: 0 })));
+    void last!.stop();
+    const newest = async () => await inspectBackup(join(storage.address, (await saved())[0]!.name));
+    await until('it is saved', async () => (await newest()).keys === 1);
+  });
+
+  test('[AUTO-9] a release with a new machine can be rolled back after a restore', async (t) => {
+    const { replica } = site(t);
+    const discover = await freeRange();
+    const added = defineStateMachine({ name: 'added', state: () => ({}), apply: () => undefined });
+    for (const [i, machines] of [{}, { added }, {}].entries()) {
+      await using node = await replica(discover, { machines });
+      assert.equal(await node.registry.increment('starts'), i + 1);
+    }
+  });
+
+  test('[AUTO-5] a storage with slow writes gets backups, and a full one is thinned', async (t) => {
+    const { fixed, saved, storage } = site(t);
+    const write = storage.write.bind(storage);
+    storage.write = async (name, chunks, signal) => {
+      const { length } = await saved();
+      if (name.endsWith('.gz') && length === 0) await sleep(3_500);
+      if (length >= 13) throw new Error('no space');
+      await write(name, chunks, signal);
+    };
+    const node = await fixed({ backups: storage });
+    for (let i = 0; i < 16; i++) {
+      await node.registry.increment('count');
+      await until('a backup', async () => (await saved())[0]?.index === node.status().appliedIndex);
+    }
+  });
+
+  test('[AUTO-5] a directory begins no call while one that has timed out hangs', async (t) => {
+    const { root } = site(t);
+    const [storage, late, input] = [
+      new DirectoryStorage(root),
+      new AbortController(),
+      new PassThrough(),
+    ];
+    const writing = storage.write('a', input, late.signal).catch(() => undefined);
+    await until('it has begun', () => input.listenerCount('readable') > 0);
+    late.abort({ code: 'timeout' });
+    await assert.rejects(storage.list(), /does not respond/);
+    input.end();
+    await writing;
+    assert.deepEqual(await storage.list(), []);
   });
 });

@@ -107,6 +107,16 @@ describe('processes of a service', { concurrency: 2 }, () => {
     );
   });
 
+  test('[SERVICE-11] production can roll a new version back', async (t) => {
+    const { run } = project(t);
+    const works = `${TRY_START} await sleep(500); await node.stop();`;
+    const production = { NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local' };
+    assert.equal(await run('await node.machine(own).propose(1);', production), '');
+    for (const VERSION of [2, 1]) assert.equal(await run(works, { ...production, VERSION }), '');
+    await run(`await registry.put('a', ''); ${works}`, { VERSION: 2 });
+    assert.match(await run(works), /cannot use the data in .* delete that folder/);
+  });
+
   test('[SERVICE-11] an empty store follows restore and create', async (t) => {
     const { run, cwd } = project(t);
     const counts = "console.log(await registry.increment('n').catch(({ message }) => message));";
@@ -122,12 +132,18 @@ describe('processes of a service', { concurrency: 2 }, () => {
   test('[SERVICE-12] a later listener of SIGTERM is named, and finishes', async (t) => {
     const server = project(t).start(`${SERVER}
       process.once('SIGTERM', async function flush() {
-        await sleep(1500);
+        await sleep(4000);
         console.log('flushed');
+      });
+      await registry.withLock('a', async () => {
+        console.log('holds');
+        await sleep(3000);
+        console.log('writes', await registry.increment('n'));
       });`);
+    await server.prints('holds');
     await until('the warning', () => server.seen.err.includes('another listener, `flush`'));
     assert.deepEqual(await server.kill('SIGTERM'), [0, null]);
-    assert.match(server.seen.out, /flushed/);
+    assert.match(server.seen.out, /^(?=.*writes 1)(?=.*flushed)/s);
   });
 
   test('[SERVICE-4] a client follows replicas that have begun again, and exits', async (t) => {

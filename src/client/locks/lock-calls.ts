@@ -347,6 +347,10 @@ export class LockCalls {
     return this.#functions.isIdle ? undefined : this.#awaitFunctions();
   }
 
+  async functionsEnd(forMs: number): Promise<void> {
+    if (!this.#functions.isIdle) await this.#functions.idleWithin(forMs, this.#calls.environment);
+  }
+
   async #awaitFunctions(): Promise<void> {
     const { environment, sessions } = this.#calls;
     await this.#functions.idleWithin(FUNCTIONS_MS, environment);

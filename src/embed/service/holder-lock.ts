@@ -10,6 +10,7 @@ import { dateNow } from '../../system/index.ts';
 import type { StoreLock } from './shared-store.ts';
 
 type Downtime = NonNullable<ServerHooks['downtime']>;
+type Stop = Pick<Downtime, 'sessions'> & { readonly date: number };
 
 /** A holder touches its lock four times a second, so one that was killed has ended by then. */
 const HEARTBEAT_MARGIN_MS = 1_000;
@@ -19,8 +20,6 @@ export class HolderLock {
   sessionsLeft: (() => Downtime['sessions']) | undefined;
   readonly #data: string;
   readonly #service: Pick<Holder, 'name' | 'hasSecret'>;
-  /** The date of the last holder's last heartbeat, unless it has released the lock. */
-  #heartbeatAt: number | undefined;
 
   constructor(data: string, service: Pick<Holder, 'name' | 'hasSecret'>) {
     this.#data = data;
@@ -31,7 +30,7 @@ export class HolderLock {
   async take(): Promise<StoreLock | undefined> {
     const [data, folder] = [this.#data, holderFolder(this.#data)];
     makeDirectory(folder);
-    this.#heartbeatAt = statSync(this.#file('lock'), { throwIfNoEntry: false })?.mtimeMs;
+    const heartbeatAt = statSync(this.#file('lock'), { throwIfNoEntry: false })?.mtimeMs;
     const lock = await lockDirectory(folder).catch((error: HoldfastError) => {
       if (error.code !== 'data-in-use') throw error;
     });
@@ -44,14 +43,20 @@ export class HolderLock {
       const harm = `${data} belongs to user ${owner}, who could not read the files of root`;
       throw new HoldfastError('data-directory', `${harm}: run this process as that user`);
     }
-    this.#withdraw();
+    // A holder that was killed has left its lock's file.
+    this.#withdraw(
+      heartbeatAt === undefined
+        ? undefined
+        : { date: heartbeatAt + HEARTBEAT_MARGIN_MS, sessions: [] },
+    );
     return {
       publish: (node) => {
         const { address, clusterId } = node.status();
         writeHolder(data, { ...this.#service, address, clusterId });
       },
       release: () => {
-        if (lock.lost() === undefined) this.#withdraw();
+        const sessions = this.sessionsLeft?.();
+        if (lock.lost() === undefined) this.#withdraw(sessions && { date: dateNow(), sessions });
         this.sessionsLeft = undefined;
         return lock.release();
       },
@@ -59,28 +64,27 @@ export class HolderLock {
   }
 
   /**
-   * Returns how long no node has run, once. That time counts for TTLs: otherwise a killed script's
+   * Returns how long no node has run. That time counts for TTLs: otherwise a killed script's
    * lock would stay for as long as only short programs follow.
    */
-  takeDowntime(): Downtime {
-    let stopped: { date: number; sessions: Downtime['sessions'] } | undefined;
+  downtime(): Downtime {
     try {
-      stopped = JSON.parse(readFileSync(this.#file('stopped'), 'utf8'));
+      const { date, sessions } = JSON.parse(readFileSync(this.#file('stopped'), 'utf8')) as Stop;
+      return { ms: Math.max(0, Math.floor(dateNow() - date)), sessions };
     } catch {
-      // Without the file, all sessions get their full TTL.
+      return { ms: 0, sessions: [] };
     }
-    rmSync(this.#file('stopped'), { force: true });
-    const killed = this.#heartbeatAt && { date: this.#heartbeatAt + HEARTBEAT_MARGIN_MS };
-    const { date = Infinity, sessions } = { sessions: [], ...(killed || stopped) };
-    return { ms: Math.max(0, Math.floor(dateNow() - date)), sessions };
   }
 
-  #withdraw(): void {
+  /** Call it before the node starts, so that the downtime counts only once. */
+  endDowntime(): void {
+    rmSync(this.#file('stopped'), { force: true });
+  }
+
+  #withdraw(stop: Stop | undefined): void {
     try {
       writeHolder(this.#data, undefined);
-      const sessions = this.sessionsLeft?.();
-      const text = JSON.stringify({ date: dateNow(), sessions });
-      if (sessions !== undefined) writeFileSync(this.#file('stopped'), text);
+      if (stop !== undefined) writeFileSync(this.#file('stopped'), JSON.stringify(stop));
     } catch {
       // An address that is left costs the others a failed connection.
     }

@@ -24,7 +24,7 @@ import { HolderLock } from './holder-lock.ts';
 import { backgroundEnvironment } from './lifetime.ts';
 import { openWithBackups, seedIfEmpty } from './local-backups.ts';
 import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
-import { signOfProduction } from './variables.ts';
+import { isTest, signOfProduction } from './variables.ts';
 
 const ID = 'local';
 export const ANY_PORT = '127.0.0.1:0';
@@ -40,7 +40,7 @@ export function asLocal(
 ): Backend {
   const { clusterName: name } = client;
   // A test must not see the jobs of the development server.
-  const folder = process.env['NODE_ENV'] === 'test' ? `${name}.test` : name;
+  const folder = isTest(process.env) ? `${name}.test` : name;
   const path = options.data === undefined ? join(projectData(), folder) : resolve(options.data);
   const { listen = ANY_PORT, store = storeIn(path), create = true } = options;
   if (store.kind === 'memory') {
@@ -53,6 +53,8 @@ export function asLocal(
   const resolved = resolveOptions(setup);
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
   const environment = systemEnvironment(log, true);
+  const delaysMachines =
+    signOfProduction(process.env) === undefined ? undefined : ('once-used' as const);
   const service = { name, hasSecret: options.secret !== undefined };
   const lock = new HolderLock(path, service);
   let backups: AutoBackups | undefined;
@@ -68,9 +70,13 @@ export function asLocal(
     dial: ({ address, clusterId }, events) =>
       endpointsOf(client, new ClusterPin(clusterId), HANDSHAKE_MS)(address, events),
     async startNode(signal) {
-      const downtime = lock.takeDowntime();
-      await seedIfEmpty({ ...setup, path, backups, createUntil, signal }, environment);
-      const parts = { backups, log, hooks: { downtime, environment } };
+      const downtime = lock.downtime();
+      await seedIfEmpty(
+        { ...setup, path, backups, createUntil, signal, downtimeMs: downtime.ms },
+        environment,
+      );
+      lock.endDowntime();
+      const parts = { backups, log, hooks: { downtime, environment, delaysMachines } };
       const { node, server } = await startWithParts(
         { ...setup, signal, isBackground: true },
         parts,
@@ -104,7 +110,7 @@ function lacks(own: ResolvedOptions, { level, machines = [] }: StatusReport): st
   if (machines.length === 0) return undefined;
   const { known } = emptyRegistry(own).machines;
   const newer = machines.find(({ name, version }) => version > (known.get(name) ?? 0));
-  return newer && `version ${newer.version} of the state machine ${newer.name}`;
+  return newer && `version ${newer.version} of the state machine ${newer.name} in \`machines\``;
 }
 
 /** Takes a data directory of the command line, or the `path` of an existing `FileLogStore`. */

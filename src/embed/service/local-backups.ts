@@ -12,6 +12,7 @@ import { restoreForReplica } from '../restore-backup.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
 
+const ASK = { afterMs: 500, forMs: 3_000 };
 const POLL_MS = 50;
 const [FIRST_WARNING_MS, NEXT_WARNING_MS] = [3_000, 30_000];
 /** Another process has taken the lock after this long, if there is one. */
@@ -48,6 +49,8 @@ interface Origin extends Pick<DiscoveryOptions, 'restore'> {
   readonly id: string;
   readonly clusterName: string;
   readonly backups: AutoBackups | undefined;
+  /** How long no node has run on the store. */
+  readonly downtimeMs: number;
   readonly createUntil: number;
   readonly signal: AbortSignal;
 }
@@ -64,7 +67,8 @@ export async function seedIfEmpty(origin: Origin, environment: Environment): Pro
     if (error.code !== 'configuration-mismatch') throw error;
   });
   await idle.release();
-  if (stored?.clusterId !== '') return;
+  if (stored === undefined) return;
+  if (stored.clusterId !== '') return await checkCurrent(stored.clusterId, origin);
   if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return;
   if (!mayCreate) {
     const rule = `${path} has no data, and \`create\` (HOLDFAST_CREATE) allows no new store`;
@@ -73,6 +77,20 @@ export async function seedIfEmpty(origin: Origin, environment: Environment): Pro
   if (file === undefined) return;
   await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
   environment.log('warn', `${path} had no data, so it begins from the backup ${file}`);
+}
+
+/** Rejects a store that a later one has replaced. A takeover does not wait for the storage. */
+async function checkCurrent(
+  clusterId: string,
+  { backups, path, downtimeMs }: Origin,
+): Promise<void> {
+  if (downtimeMs < ASK.afterMs) return;
+  if (!(await backups?.hasSuccessor(clusterId, AbortSignal.timeout(ASK.forMs)))) return;
+  const text = `${path} is out of date, since the service has run on another directory meanwhile`;
+  throw new HoldfastError(
+    'wrong-cluster',
+    `${text}: move it away, to begin from the newest backup`,
+  );
 }
 
 /** Waits until no other cluster owns the backups. Resolves to false if there are none. */

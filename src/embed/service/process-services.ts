@@ -11,7 +11,7 @@ import type { HoldfastService, ServiceOptions } from './api.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
 import { Service, type ServiceHost } from './service.ts';
-import { isBuild, withVariables } from './variables.ts';
+import { isBuild, isTest, withVariables } from './variables.ts';
 
 /** Other copies of the package read this, so a later release may only add members. */
 interface Entry {
@@ -49,14 +49,19 @@ function newEntry(name: string, options: ServiceOptions): Entry {
   const log = new NodeLogger(options);
   const keepAlive = keeperOf(() => void service.stop());
   const service: Service = new Service(name, options, {
-    ...processHost(name, options, log),
+    ...processHost(name, options, log, (forMs) => service.registry.lockFunctionsEnd(forMs)),
     keepAlive,
   });
-  if (process.env['NODE_ENV'] !== 'test' && !isBuild(process.env)) warnIfNotStarted(service, log);
+  if (!isTest(process.env) && !isBuild(process.env)) warnIfNotStarted(service, log);
   return { service, options, log };
 }
 
-function processHost(name: string, options: ServiceOptions, log: NodeLogger): ServiceHost {
+function processHost(
+  name: string,
+  options: ServiceOptions,
+  log: NodeLogger,
+  besideListeners: (forMs: number) => Promise<unknown>,
+): ServiceHost {
   // Only the main thread gets signals, and builds and test runners import modules in Workers.
   const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
   const drains: Drain[] = [];
@@ -80,7 +85,7 @@ function processHost(name: string, options: ServiceOptions, log: NodeLogger): Se
     async supervise({ stop }, start) {
       if (shutdown === undefined) return await start();
       started = await startWithShutdown(
-        new Participant({ ...shutdown, awaitsListeners: true }, stop, log),
+        new Participant({ ...shutdown, besideListeners }, stop, log),
         start,
       );
       for (const drain of drains.splice(0)) addDrain(started, drain);

@@ -4,7 +4,7 @@
  * connection, and the end of the holder closes all connections.
  */
 import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf, supports } from '../../base/index.ts';
-import type { LogLevel } from '../../base/index.ts';
+import { WrongProgramError, type LogLevel } from '../../base/index.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
 import { rejectionCode, statusIn, type EndpointEvents } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
@@ -70,13 +70,18 @@ export async function openSharedStore(
       const result = await store.link.call({ ...status, signal: events.signal });
       const lack = host.lacks?.(statusIn(result));
       if (lack === undefined) return store;
-      const rule = 'run code that has it, since versions cannot be rolled back';
-      throw new HoldfastError('wrong-version', `the data in ${host.path} need ${lack}: ${rule}`);
+      throw new WrongProgramError(`they need ${lack}`);
     } catch (error) {
       const { code } = error as HoldfastError;
       if (code !== 'closed' && code !== 'aborted' && rejectionCode(code) === undefined) continue;
       await store.leave();
-      throw code === 'closed' ? await store.failed : error;
+      const cause = code === 'closed' ? await store.failed : error;
+      if (!(cause instanceof WrongProgramError)) throw cause;
+      const remedy =
+        'Run code that has it. While that runs, `holdfast machine drop` removes a state machine. ' +
+        'In development, you can delete that folder instead';
+      const text = `this program cannot use the data in ${host.path}: ${cause.lack}. ${remedy}`;
+      throw new HoldfastError('wrong-version', text, { cause });
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Reads from the environment variables what a service's options leave open. */
+import { relative } from 'node:path';
 import { HoldfastError, LOG_LEVELS, oneLine } from '../../base/index.ts';
 import { parseAddresses, parseDiscover } from '../../base/index.ts';
 import { parseSwitch } from '../../protocol/index.ts';
@@ -85,6 +86,12 @@ export function signOfProduction(variables: Variables): string | undefined {
 /** Whether a framework runs the program's modules only to build them. */
 export function isBuild(variables: Variables): boolean {
   return variables['NEXT_PHASE'] === 'phase-production-build' || !!variables['SVELTEKIT_FORK'];
+}
+
+/** Whether this process runs tests. Children of a test inherit the variable of `node --test`. */
+export function isTest(variables: Variables): boolean {
+  const isTestFile = /(\b|_)(test|spec)s?\b/.test(relative('.', process.argv[1] ?? '.'));
+  return variables['NODE_ENV'] === 'test' || (!!variables['NODE_TEST_CONTEXT'] && isTestFile);
 }
 
 function checkDevelopment(variables: Variables): void {

@@ -22,8 +22,11 @@ export interface ShutdownOptions {
 export interface ShutdownSettings {
   readonly drain: Drain | undefined;
   readonly drainTimeoutMs: number;
-  /** Whether the exit waits for other listeners of the signal: a service has taken it unasked. */
-  readonly awaitsListeners?: boolean;
+  /**
+   * A service takes the signals unasked, so the program may drain in a listener of its own. Then
+   * the node waits for this, and the exit for the program.
+   */
+  readonly besideListeners?: (forMs: number) => Promise<unknown>;
   readonly signals: readonly NodeJS.Signals[];
 }
 

@@ -83,8 +83,8 @@ function checkListeners(participant: Participant): void {
   const own = [...listeners.values()];
   warnOfOtherListeners(participant, own);
   // Noted now, since a listener of `once` is gone when the shutdown begins.
-  const { signals, awaitsListeners } = participant.settings;
-  for (const one of awaitsListeners ? signals : [])
+  const { signals, besideListeners } = participant.settings;
+  for (const one of besideListeners ? signals : [])
     if (otherListeners(one, own).length > 0) shared.add(one);
 }
 
@@ -155,7 +155,10 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
     exit(EXIT_FAILED);
   }, limitMs);
   for (const { log } of all) log.write('info', `the process is shutting down: ${request}`);
-  await Promise.all(all.map((one) => one.drain(drainMs)));
+  const beside = shared.has(request)
+    ? all.flatMap((one) => one.settings.besideListeners?.(drainMs) ?? [])
+    : [];
+  await Promise.all([...all.map((one) => one.drain(drainMs)), ...beside]);
   await Promise.all(all.map((one) => one.stop()));
   // Lets the program's own reactions to `node.stopped` run.
   await new Promise((resolve) => setImmediate(resolve));

@@ -69,7 +69,8 @@ export function testService(
   const options = own === undefined ? (first as TestServiceOptions) : second;
   checkKnownOptions('testService', options, own === undefined ? NAMES : CLOCK_NAMES);
   if (own !== undefined && (own.status().phase !== 'idle' || 'advance' in own)) {
-    throw invalid(`testService: ${own.name} is in use: call this once, before its first call`);
+    const remedy = 'For an empty one, await its stop(), and import your module anew';
+    throw invalid(`testService: ${own.name} is in use: call this once, and first. ${remedy}`);
   }
   const ofService = own?.options ?? (options as TestServiceOptions);
   const host = new TestHost(new TestClock(options), ofService);

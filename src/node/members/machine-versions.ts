@@ -1,6 +1,6 @@
 /** Decides which hosted state machines may become active, and in which versions. */
 import { levelFor, supports } from '../../base/index.ts';
-import type { DroppedMachine, NamedMachineStatus } from '../runtime/contract.ts';
+import type { DroppedMachine, NamedMachineStatus, NodeOptions } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { InnerMachines, StateMachine } from '../runtime/state-machine.ts';
 import { holder, type ClusterLevel, type Known } from './cluster-level.ts';
@@ -39,6 +39,7 @@ export class MachineVersions {
   /** The active versions and the dropped machines that this process has logged. */
   #logged: Versions = NONE;
   #loggedDropped: ReadonlySet<string> = new Set();
+  readonly #delays: NodeOptions['delaysMachines'];
   readonly #hasUnsavedDrop: () => boolean;
   /**
    * The last log line about members that lack a machine or its newest version, so it is not
@@ -53,7 +54,9 @@ export class MachineVersions {
     machine: StateMachine,
     level: ClusterLevel,
     hasUnsavedDrop: () => boolean,
+    delays?: NodeOptions['delaysMachines'],
   ) {
+    this.#delays = delays;
     this.#hasUnsavedDrop = hasUnsavedDrop;
     this.#runtime = runtime;
     this.#machine = machine;
@@ -72,7 +75,7 @@ export class MachineVersions {
       this.#common = undefined;
       this.#loggedLacks = '';
     } else {
-      if (this.#level.isUnused()) this.approve();
+      if (this.#level.isUnused() && this.#delays !== 'always') this.approve();
       this.#logLacks();
     }
   }
@@ -165,7 +168,7 @@ export class MachineVersions {
     const nowMs = this.#runtime.environment.now();
     if (this.#common?.text !== text) this.#common = { text, sinceMs: nowMs };
     const members = this.#level.members();
-    const delayMs = members.length === 1 ? 0 : this.#runtime.settings.levelDelayMs;
+    const delayMs = members.length === 1 && !this.#delays ? 0 : this.#runtime.settings.levelDelayMs;
     const mayRise = nowMs - this.#common.sinceMs >= delayMs && holder(members) === undefined;
     if (mayRise) return versions;
     const approved = this.#approved.term === this.#level.term ? this.#approved.versions : NONE;

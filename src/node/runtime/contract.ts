@@ -113,6 +113,11 @@ export interface NodeOptions {
   readonly joins?: JoinedCluster | undefined;
   /** For a sole member: how long it has not run. Cluster time advances by that when it leads. */
   readonly downtimeMs?: number | undefined;
+  /**
+   * Makes new machines and versions wait for `levelDelayMs` also in a cluster of one, and with
+   * `always` also in a new cluster. So a service can roll a bad release back.
+   */
+  readonly delaysMachines?: 'once-used' | 'always' | undefined;
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;

@@ -58,6 +58,7 @@ export interface ServerHooks {
    * ms that sessions had left before, as far as they are known.
    */
   readonly downtime?: Downtime;
+  readonly delaysMachines?: NodeOptions['delaysMachines'];
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
@@ -119,6 +120,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     address,
     peers,
     joins,
+    delaysMachines: hooks.delaysMachines,
     downtimeMs: hooks.downtime?.ms,
     store: options.store,
     transport,
