@@ -471,7 +471,7 @@ export class Connector {
     }
     // A spare cannot check a login, and names the leader instead.
     const isDeadEnd = !wasMain && endpoints.mayBeBalancer && this.#isAvoided(connection.leader);
-    if (isDeadEnd && !this.#closed && this.#sparesMet++ < MAX_SPARES)
+    if (isDeadEnd && !rejection.code && !this.#closed && this.#sparesMet++ < MAX_SPARES)
       return this.#connectTo(connection.address);
     if (this.#main === undefined) this.#connectNext();
     else if (this.#search.type === 'dialing') this.#searchAt(this.#search.left);
