@@ -5,7 +5,7 @@ import type { Environment, NodeId } from '../node/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import type { LogPosition, ReplicaBackups } from '../replica/index.ts';
 import { dateOf, sleep, type BackupContext, type BackupSettings, type Task } from './context.ts';
-import { Ownership } from './ownership.ts';
+import { HEARTBEAT_MS, Ownership } from './ownership.ts';
 import { Restorer } from './restorer.ts';
 import { Saver, type BackupSource } from './saver.ts';
 import type { BackupStorage } from './storage.ts';
@@ -13,6 +13,8 @@ import { TimedStorage } from './timed-storage.ts';
 
 const CHECK_MS = 500;
 const RETRY_LAST_MS = 250;
+/** How long a member without a leader sends the heartbeats. */
+const STAND_IN_MS = 120_000;
 const LOG_AGAIN_MS = 300_000;
 const FAILURES: Readonly<Record<Task, string>> = {
   access: 'cannot use the backups in',
@@ -46,7 +48,7 @@ export class AutoBackups implements ReplicaBackups {
     this.#restorer = new Restorer(this.#context, newMachine, signal);
     // Wrong credentials are named now, and not when this process leads for the first time.
     void this.#attempt('access', signal, () => ownership.survey('', signal));
-    this.#follow().catch(() => undefined);
+    Promise.all([this.#follow(), this.#standIn()]).catch(() => undefined);
   }
 
   /** Sets the node that this process runs. */
@@ -128,6 +130,19 @@ export class AutoBackups implements ReplicaBackups {
         this.#problems.clear();
         this.#leading = { saver: new Saver(this.#context, source), ended: new AbortController() };
         this.#leading.saver.run(this.#leading.ended.signal);
+      }
+    }
+  }
+
+  /** A recovery takes longer than the silence after which another cluster begins. */
+  async #standIn(): Promise<never> {
+    const [{ ownership, environment }, { signal }] = [this.#context, this.#closed];
+    for (let ledAtMs = environment.now(); ; await sleep(this.#context, HEARTBEAT_MS, signal)) {
+      const { role, leader, clusterId = '' } = this.#source?.node.status() ?? {};
+      if (leader !== undefined || role === 'stopped' || clusterId === '')
+        ledAtMs = environment.now();
+      else if (environment.now() - ledAtMs < STAND_IN_MS) {
+        await ownership.renew(clusterId, signal).catch(() => undefined);
       }
     }
   }

@@ -118,6 +118,13 @@ export class Ownership {
     throw new HoldfastError('data-in-use', 'another process has just claimed it');
   }
 
+  /** Sends a heartbeat, if this cluster's epoch still lasts. */
+  async renew(clusterId: string, signal: AbortSignal): Promise<void> {
+    const survey = await this.survey(clusterId, signal);
+    if (this.isOwn(survey, clusterId) && survey.state === 'living')
+      await this.hold(survey, clusterId, signal);
+  }
+
   /** Some S3 services accept the condition of a write, and ignore it. */
   async #prove(signal: AbortSignal): Promise<void> {
     const create = (): Promise<boolean> => this.#storage.create(PROBE, PROBE, signal);

@@ -67,8 +67,7 @@ export class Restorer {
       const reason =
         `${storage.address} belongs to a cluster on ${survey.owner?.host}, which this process ` +
         `does not find. It begins from the backup once that has stopped, or has been silent for ` +
-        `${SILENT_MS / 1_000} s. To join that cluster, correct \`discover\`. For a separate one, ` +
-        'set another address for `backups`';
+        `${SILENT_MS / 1_000} s, as after a crash. If it still runs, check \`discover\``;
       this.#gate = mayOwn ? { type: claims ? 'claimed' : 'open' } : { type: 'closed', reason };
     } catch (error) {
       const rule = `a new cluster must look for a backup in ${storage.address} first`;
@@ -121,10 +120,7 @@ export class Restorer {
     const { ownership, attempt } = this.#context;
     for (;;) {
       await sleep(this.#context, HEARTBEAT_MS / 2, signal);
-      await attempt('access', signal, async () => {
-        const survey = await ownership.survey('', signal);
-        if (ownership.isOwn(survey, '')) await ownership.hold(survey, '', signal);
-      });
+      await attempt('access', signal, () => ownership.renew('', signal));
     }
   }
 
@@ -209,7 +205,7 @@ export class Restorer {
     const text = `the cluster begins from the backup ${name} in ${storage.address}, ${age} old`;
     const loss = isFinal
       ? 'It is final: no write is lost'
-      : 'It is not final: writes after it, if there were any, are lost';
+      : 'It is not final, or a later cluster has run: writes after it are lost';
     environment.log('warn', `${text}. ${loss}`);
   }
 }

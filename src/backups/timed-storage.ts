@@ -5,7 +5,7 @@ import { onAbort } from '../system/index.ts';
 import { catalogOf, type Catalog } from './catalog.ts';
 import type { BackupStorage } from './storage.ts';
 
-/** A call gets three times as long as the last one, or the last of its kind, within these bounds. */
+/** A call gets three times as long as the last one, or the last of its kind, within bounds. */
 const [MIN_CALL_MS, MAX_CALL_MS] = [3_000, 20_000];
 /** A backup's transfer is given up after this long without progress. */
 export const STALL_MS = 60_000;

@@ -99,12 +99,30 @@ describe('processes of a service', { concurrency: 2 }, () => {
 
   test('[SERVICE-11] a process that could not take over fails its start', async (t) => {
     const { start, run } = project(t);
-    await start(SERVER, { ...SECRET, VERSION: 2 }).prints('ready');
-    assert.match(await run(TRY_START + 'node.stop()'), /with a secret, and this one has none/);
+    const holder = start(SERVER, { ...SECRET, VERSION: 2 });
+    await holder.prints('ready');
+    const reads = "await registry.get('a').catch(({ message }) => console.log(message));";
+    assert.match(await run(reads + 'node.stop()'), /with a secret, and this one has none/);
     assert.match(
       await run(TRY_START + 'node.stop()', SECRET),
       /need version 2 of the state machine own/,
     );
+    const next = start(SERVER, { VERSION: 2 });
+    await until('the reason', () => /start of shop waits.* with a secret/.test(next.seen.err));
+    await holder.kill();
+    await next.prints('ready');
+  });
+
+  test("[SERVICE-9] a script finds its project's store, and fails at a signal", async (t) => {
+    const { start, cwd } = project(t);
+    const script = start(`process.argv[1] = process.cwd() + '/bin/cron.mjs';
+      process.chdir('..');
+      await registry.put('a', '');
+      console.log('ready');
+      await sleep(90_000);`);
+    await script.prints('ready');
+    assert.ok(readdirSync(cwd).includes('.holdfast'));
+    assert.deepEqual(await script.kill('SIGTERM'), [143, null]);
   });
 
   test('[SERVICE-11] production can roll a new version back', async (t) => {
@@ -149,8 +167,10 @@ describe('processes of a service', { concurrency: 2 }, () => {
   test('[SERVICE-4] a client follows replicas that have begun again, and exits', async (t) => {
     const { start } = project(t);
     const [address] = await freeAddresses(1);
+    const early = start(SERVER, { HOLDFAST_ENDPOINTS: address });
+    await until('it waits', () => early.seen.err.includes('the start of shop waits'));
     const first = start(SERVER, { HOLDFAST_DISCOVER: address });
-    await first.prints('ready');
+    await early.prints('ready');
     const client = start(
       `const token = () => registry.withLock('a', (lock) => lock.token);
       const before = await token();

@@ -5,7 +5,15 @@ import type { BackupReport, BackupSource, EtcdImport, RestoredBackup } from '../
 import { globalFormat, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { printJson, printLine, printResult, printText, table, writeOut } from '../output.ts';
+import {
+  printJson,
+  printLine,
+  printResult,
+  printText,
+  table,
+  tableLines,
+  writeOut,
+} from '../output.ts';
 import { expandedPath } from '../paths.ts';
 import { startProgress } from '../progress.ts';
 import { restoreInto, type RestoreFlags } from '../restore-directory.ts';
@@ -149,9 +157,10 @@ function addList(snapshot: Command): void {
       if (globalFormat(command) === 'json') return printJson(listed);
       const rows = listed.map(({ name, savedAt, bytes, final }) => {
         const age = ageText(Date.now() - Date.parse(savedAt));
-        return [name, savedAt, age, bytes, final ? 'yes' : 'no'];
+        return [name, savedAt, age, String(bytes), final ? 'yes' : 'no'];
       });
-      printText(table(['name', 'date', 'age', 'bytes', 'final'], rows));
+      // Not `table`, which would cut the names.
+      printText([...tableLines(['name', 'date', 'age', 'bytes', 'final'], rows)].join('\n'));
     });
 }
 

@@ -65,8 +65,9 @@ export interface HoldfastService extends AsyncDisposable {
   /** Returns the calls of one of the state machines in the option `machines`. */
   machine<Calls>(definition: LocalDefinition<Calls>): Calls;
   /**
-   * Reads the environment variables, and resolves when the process may take traffic. Call it any
-   * number of times. The process then runs until `stop` or a signal. In a build of Next.js or
+   * Reads the environment variables, and resolves when the process may take traffic. It waits
+   * for a cluster that is away. Call it any number of times.
+   * The process then runs until `stop` or a signal. In a build of Next.js or
    * SvelteKit it does nothing.
    *
    * @throws HoldfastError `invalid-argument` in production if no variable says where the data live,

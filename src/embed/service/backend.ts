@@ -1,5 +1,5 @@
 /** What a service needs from the place where its data live. */
-import type { HoldfastError, StopPlan, StopSettings } from '../../base/index.ts';
+import type { ErrorCode, HoldfastError, StopPlan, StopSettings } from '../../base/index.ts';
 import type { Route } from '../../client/link/link.ts';
 import type { StartedRegistry } from '../registry-node.ts';
 import type { ServiceStatus } from './api.ts';
@@ -39,6 +39,8 @@ export interface Backend {
   readonly isEphemeral: boolean;
   readonly hasBackups?: boolean;
   readonly stop: StopSettings;
+  /** The errors of `open` that end without a change of this process. */
+  readonly passing?: readonly ErrorCode[];
   /** Resolves when calls can be served. Leaves nothing open if it rejects. */
   readonly open: (events: BackendEvents) => Promise<OpenBackend>;
 }

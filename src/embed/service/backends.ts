@@ -38,6 +38,7 @@ function asClient(settings: ConnectSettings): Backend {
     description: `is a client of the cluster at ${settings.endpoints.join()}`,
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: undefined },
+    passing: ['connection-lost', 'timeout', 'no-quorum'],
     async open() {
       const client = await connectAndReach({ ...settings, followsReplicas: true });
       return { ...routeOf(client), leave: () => client.close() };

@@ -41,7 +41,8 @@ export function asLocal(
   const { clusterName: name } = client;
   // A test must not see the jobs of the development server.
   const folder = isTest(process.env) ? `${name}.test` : name;
-  const path = options.data === undefined ? join(projectData(), folder) : resolve(options.data);
+  const path =
+    options.data === undefined ? join(projectData(process.argv[1]), folder) : resolve(options.data);
   const { listen = ANY_PORT, store = storeIn(path), create = true } = options;
   if (store.kind === 'memory') {
     const remedy = 'leave it out. Replicas use memory by default, and tests have testService';
@@ -94,6 +95,8 @@ export function asLocal(
     description: `shares the data in ${path} with the other processes of this machine`,
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
+    // In a reload that adds a secret, the holder without one is about to end.
+    passing: ['wrong-certificate'],
     async open(events) {
       if (options.data === undefined) createInProject(path, log);
       backups = await openBackups(options, resolved, environment);

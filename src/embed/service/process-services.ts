@@ -21,6 +21,9 @@ interface Entry {
 }
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
+const UNSTARTED_REPLICA =
+  'a call before `node.start()` has made this process a replica, which does not exit. ' +
+  'For a script, set HOLDFAST_ENDPOINTS';
 const NOT_STARTED_MS = 15_000;
 
 /** The code of the machines as this copy saw it last. Another bundle has the same in other text. */
@@ -47,11 +50,11 @@ export function serviceNamed(name: string, options: ServiceOptions | undefined):
 
 function newEntry(name: string, options: ServiceOptions): Entry {
   const log = new NodeLogger(options);
-  const keepAlive = keeperOf(() => void service.stop());
-  const service: Service = new Service(name, options, {
-    ...processHost(name, options, log, (forMs) => service.registry.lockFunctionsEnd(forMs)),
-    keepAlive,
-  });
+  const service: Service = new Service(
+    name,
+    options,
+    processHost(name, options, log, () => service),
+  );
   if (!isTest(process.env) && !isBuild(process.env)) warnIfNotStarted(service, log);
   return { service, options, log };
 }
@@ -60,7 +63,7 @@ function processHost(
   name: string,
   options: ServiceOptions,
   log: NodeLogger,
-  besideListeners: (forMs: number) => Promise<unknown>,
+  service: () => Service,
 ): ServiceHost {
   // Only the main thread gets signals, and builds and test runners import modules in Workers.
   const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
@@ -71,6 +74,7 @@ function processHost(
     environment: { ...backgroundEnvironment },
     timers: { ...systemTimers },
     log,
+    keepAlive: keeperOf(() => void service().stop()),
     backend() {
       if (isBuild(process.env)) return undefined;
       const chosen = withVariables(options, process.env);
@@ -80,12 +84,16 @@ function processHost(
       log.write('info', line);
       // The default log leaves `info` out.
       if (!options.log && log.newest('info') !== undefined) printToStderr(`holdfast: ${line}`);
+      if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
       return backend;
     },
     async supervise({ stop }, start) {
       if (shutdown === undefined) return await start();
+      const besideListeners = (forMs: number): Promise<void> =>
+        service().registry.lockFunctionsEnd(forMs);
+      const isScript = (): boolean => !service().isServer;
       started = await startWithShutdown(
-        new Participant({ ...shutdown, besideListeners }, stop, log),
+        new Participant({ ...shutdown, besideListeners, isScript }, stop, log),
         start,
       );
       for (const drain of drains.splice(0)) addDrain(started, drain);

@@ -6,9 +6,11 @@ import { DeferredLink } from '../../client/link/deferred-link.ts';
 import { MemberCalls } from '../../client/link/member-calls.ts';
 import { RegistryClient } from '../../client/registry-client.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
+import { pause } from '../../client/time/waiting.ts';
 import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
+import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
 import { bindContext, type TimerSource } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { Leaderships, type LeadershipOptions, type NodeLeadership } from '../leaderships.ts';
@@ -51,6 +53,7 @@ type Phase =
   | ({ readonly type: 'running' } & Started);
 
 const CONNECT_TIMEOUT_MS = 1_000;
+const RETRY = { afterMs: 250, warnEveryMs: 30_000 };
 const IN_BUILD =
   'a build does not use the cluster: make this call at request time, in a route or a page that ' +
   'is not prerendered';
@@ -59,6 +62,8 @@ export class Service implements HoldfastService {
   readonly name: string;
   readonly registry: RegistryClient;
   readonly jobs: ClientJobs;
+  /** Whether `start` was called. Otherwise the process is a script, a test or a function. */
+  isServer = false;
   readonly stopped: Promise<HoldfastError | undefined>;
   #onStopped!: (why: HoldfastError | undefined) => void;
   readonly #options: ServiceOptions;
@@ -131,6 +136,7 @@ export class Service implements HoldfastService {
   }
 
   async start(): Promise<void> {
+    this.isServer = true;
     await this.#start();
     if (this.#phase.type !== 'running') return;
     this.jobs.worker.resume();
@@ -166,7 +172,7 @@ export class Service implements HoldfastService {
 
   async #open(backend: Backend, shutdown: AbortSignal | undefined): Promise<StartedNode> {
     const signal = AbortSignal.any([this.#stopping.signal, ...(shutdown ? [shutdown] : [])]);
-    const opened = await backend.open({ signal, hosts: this.#hosts });
+    const opened = await this.#reach(backend, signal);
     const stopper = new NodeStop(backend.stop, {
       now: () => this.#host.environment.now(),
       program: {
@@ -187,10 +193,27 @@ export class Service implements HoldfastService {
     return { stopper, stopped: this.stopped, stop: () => this.stop() };
   }
 
+  /** A server waits a passing fault out: pm2 and Next.js keep a process whose start has failed. */
+  async #reach(backend: Backend, signal: AbortSignal): Promise<OpenBackend> {
+    const { environment, log } = this.#host;
+    for (let warnAtMs = -Infinity; ; await pause(RETRY.afterMs, environment, signal)) {
+      try {
+        checkNotAborted(signal);
+        return await backend.open({ signal, hosts: this.#hosts });
+      } catch (error) {
+        const { code, message } = error as HoldfastError;
+        if (!this.isServer || backend.passing?.includes(code) !== true) throw error;
+        if (environment.now() < warnAtMs) continue;
+        warnAtMs = environment.now() + RETRY.warnEveryMs;
+        log.write('warn', `the start of ${this.name} waits: ${message}`);
+      }
+    }
+  }
+
   /** Also call it when `start` or a stop has changed the present phase. */
   #enter(phase: Phase): void {
     this.#phase = phase;
-    const isOnDemand = this.jobs.worker.isPaused && !this.#stopping.signal.aborted;
+    const isOnDemand = !this.isServer && !this.#stopping.signal.aborted;
     if (phase.type === 'running') this.#host.keepAlive?.(isOnDemand ? 'while-used' : 'always');
     else this.#host.keepAlive?.(phase.type === 'starting' ? 'always' : 'no');
   }

@@ -202,7 +202,7 @@ class SharedStore implements OpenBackend {
       const which = holder.hasSecret
         ? 'a secret, and this one has none'
         : 'no secret, unlike this one';
-      const remedy = 'give all the same HOLDFAST_SECRET. To add or remove it, stop all first';
+      const remedy = 'give all the same HOLDFAST_SECRET';
       events.closed(`process ${holder.pid} holds it with ${which}: ${remedy}`, 'wrong-certificate');
     } else if (holder.clusterId !== (this.#clusterId ?? holder.clusterId)) {
       const text = `${path} was deleted or replaced while this process used it`;

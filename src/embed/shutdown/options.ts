@@ -27,6 +27,8 @@ export interface ShutdownSettings {
    * the node waits for this, and the exit for the program.
    */
   readonly besideListeners?: (forMs: number) => Promise<unknown>;
+  /** Whether a signal interrupts the program's work, so that the exit code must show it. */
+  readonly isScript?: () => boolean;
   readonly signals: readonly NodeJS.Signals[];
 }
 

@@ -18,20 +18,22 @@ function isDevelopment(): boolean {
 
 /** Returns what the user can do about a listener that exits. */
 function exitRemedy(): string {
-  const remedy = 'Move your cleanup into node.onShutdown(), and leave the exit to Holdfast';
+  const remedy =
+    'Move your cleanup into node.onShutdown(), after `await node.jobs.stop()`, and leave the ' +
+    'exit to Holdfast';
   if (process.env['NEXT_RUNTIME'] === undefined) return remedy;
   return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;
 }
 
 /** Returns the listeners that may do work of their own, or end the process. */
 export function otherListeners(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
+  if (isDevelopment()) return [];
   const isHarmless = (one: unknown): boolean => HARMLESS.some((known) => known.test(String(one)));
   return process.listeners(signal).filter((one) => !own.includes(one) && !isHarmless(one));
 }
 
 /** Names each listener once, except those in `own`. */
 export function warnOfOtherListeners({ settings, log }: Participant, own: unknown[]): void {
-  if (isDevelopment()) return;
   for (const signal of settings.signals) {
     for (const listener of otherListeners(signal, own)) {
       const source = String(listener).replaceAll(/\s+/g, ' ');

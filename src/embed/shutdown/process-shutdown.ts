@@ -166,6 +166,9 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
   process.off('exit', onEarlyExit);
   await othersDone;
   const hasFailed = hasThrown || all.some((one) => one.hasFailed);
+  const isScript = all.every(({ settings }) => settings.isScript?.() === true);
+  if (isScript && request !== 'disconnect' && request !== 'message')
+    exit(128 + constants.signals[request]);
   exit(hasFailed ? EXIT_FAILED : (process.exitCode ?? 0));
 }
 

@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { renameSync } from '../../system/rename.ts';
 
 export interface Holder {
@@ -16,16 +16,22 @@ export interface Holder {
   readonly host: string;
 }
 
-/** Returns `.holdfast` beside the nearest package.json, or else in the working directory. */
-export function projectData(): string {
+/**
+ * Returns `.holdfast` beside the nearest package.json above the working directory, or else above
+ * the program, which cron may run from anywhere. Without either it is in the working directory.
+ */
+export function projectData(program?: string): string {
+  const cwd = process.cwd();
+  return join(rootAbove(cwd) ?? rootAbove(resolve(program ?? cwd)) ?? cwd, '.holdfast');
+}
+
+function rootAbove(path: string): string | undefined {
   // The standalone server of Next.js works in a folder that each build deletes.
-  const start = process.cwd().replace(/([\\/])\.next[\\/]standalone\b.*/, '$1');
-  let root = start;
-  while (!existsSync(join(root, 'package.json'))) {
-    if (root === dirname(root)) return join(start, '.holdfast');
-    root = dirname(root);
+  let root = path.replace(/([\\/])(\.next[\\/]standalone|node_modules)\b.*/, '$1');
+  for (; !existsSync(join(root, 'package.json')); root = dirname(root)) {
+    if (root === dirname(root)) return undefined;
   }
-  return join(root, '.holdfast');
+  return root;
 }
 
 /** Returns the folder that the holder of a data directory locks. */
