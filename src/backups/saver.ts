@@ -1,11 +1,11 @@
 /** The leader's side: keeps the storage owned, and saves the state when it has changed. */
-import { HoldfastError, KIB, MIB, type BackupStatus } from '../base/index.ts';
+import { HoldfastError, KIB, MIB, replaces, type BackupStatus } from '../base/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import { BackupDecoder, encodeBackup } from '../protocol/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import { backupName, outdated, type BackupFile } from './catalog.ts';
 import { dateOf, sleep, type BackupContext } from './context.ts';
-import { HEARTBEAT_MS, type Survey } from './ownership.ts';
+import { HEARTBEAT_MS, SILENT_MS, type Survey } from './ownership.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 /** A node with its state. Both are read at each use, since a reinstall replaces them. */
@@ -31,6 +31,7 @@ export class Saver {
   #last: BackupFile | undefined;
   /** This cluster's epoch; undefined while it is not known to own the storage. */
   #epoch: number | undefined;
+  readonly #sinceMs: number;
   #otherCluster = '';
   /** The date since which the state has changes that no backup has. */
   #unsavedSince: number | undefined;
@@ -38,6 +39,7 @@ export class Saver {
   constructor(context: BackupContext, source: BackupSource) {
     this.#context = context;
     this.#source = source;
+    this.#sinceMs = context.environment.now();
   }
 
   status(): Omit<BackupStatus, 'address' | 'problem'> {
@@ -80,7 +82,7 @@ export class Saver {
     }
   }
 
-  /** Resolves to false, and does nothing, if the last backup is to be saved and exists. */
+  /** Resolves to false, and does nothing, if it must wait, or the last backup exists already. */
   async #own(signal: AbortSignal, isLast = false): Promise<boolean> {
     const { ownership, storage } = this.#context;
     const { clusterId } = this.#source.node.status();
@@ -101,6 +103,9 @@ export class Saver {
       this.#epoch = await (isOwn ? this.#orMakeRoom(holding, survey.epoch, signal) : holding);
       return true;
     }
+    // After a person's restore, the former owner has to fall silent first.
+    const isEarly = this.#context.environment.now() - this.#sinceMs < SILENT_MS + HEARTBEAT_MS;
+    if (isEarly && !isLast && replaces(clusterId, survey.owner?.clusterId ?? '')) return false;
     const other = `another cluster, last seen on ${survey.owner?.host}`;
     this.#otherCluster = `${storage.address} belongs to ${other}`;
     const harm = 'the two share neither data nor locks, and this one saves no backups';

@@ -54,8 +54,6 @@ export function asLocal(
   const resolved = resolveOptions(setup);
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
   const environment = systemEnvironment(log, true);
-  const delaysMachines =
-    signOfProduction(process.env) === undefined ? undefined : ('once-used' as const);
   const service = { name, hasSecret: options.secret !== undefined };
   const lock = new HolderLock(path, service);
   let backups: AutoBackups | undefined;
@@ -72,12 +70,14 @@ export function asLocal(
       endpointsOf(client, new ClusterPin(clusterId), HANDSHAKE_MS)(address, events),
     async startNode(signal) {
       const downtime = lock.downtime();
-      await seedIfEmpty(
+      const isRestored = await seedIfEmpty(
         { ...setup, path, backups, createUntil, signal, downtimeMs: downtime.ms },
         environment,
       );
       lock.endDowntime();
-      const parts = { backups, log, hooks: { downtime, environment, delaysMachines } };
+      const delay = isRestored ? 'always' : 'once-used';
+      const delaysMachines = signOfProduction(process.env) === undefined ? undefined : delay;
+      const parts = { backups, log, hooks: { downtime, environment, delaysMachines } } as const;
       const { node, server } = await startWithParts(
         { ...setup, signal, isBackground: true },
         parts,

@@ -55,11 +55,11 @@ interface Origin extends Pick<DiscoveryOptions, 'restore'> {
   readonly signal: AbortSignal;
 }
 
-/** Follows `backups`, `restore` and `create` as replicas do, unless the store has data. */
-export async function seedIfEmpty(origin: Origin, environment: Environment): Promise<void> {
+/** Follows `backups`, `restore` and `create` as replicas do. Resolves to whether it restored. */
+export async function seedIfEmpty(origin: Origin, environment: Environment): Promise<boolean> {
   const { store, path, id, clusterName, backups, restore: file, createUntil } = origin;
   const mayCreate = dateNow() < createUntil;
-  if (backups === undefined && file === undefined && mayCreate) return;
+  if (backups === undefined && file === undefined && mayCreate) return false;
   const idle = new IdleStore(store, environment);
   // That error is about a store that a person has restored, which the node takes.
   const stored = await readStoredMember(idle, environment).catch(async (error: HoldfastError) => {
@@ -67,16 +67,17 @@ export async function seedIfEmpty(origin: Origin, environment: Environment): Pro
     if (error.code !== 'configuration-mismatch') throw error;
   });
   await idle.release();
-  if (stored === undefined) return;
-  if (stored.clusterId !== '') return await checkCurrent(stored.clusterId, origin);
-  if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return;
+  if (stored?.clusterId) await checkCurrent(stored.clusterId, origin);
+  if (stored?.clusterId !== '') return false;
+  if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return true;
   if (!mayCreate) {
     const rule = `${path} has no data, and \`create\` (HOLDFAST_CREATE) allows no new store`;
     throw new HoldfastError('data-directory', `${rule}: check that its volume is mounted`);
   }
-  if (file === undefined) return;
+  if (file === undefined) return false;
   await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
   environment.log('warn', `${path} had no data, so it begins from the backup ${file}`);
+  return true;
 }
 
 /** Rejects a store that a later one has replaced. A takeover does not wait for the storage. */
