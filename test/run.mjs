@@ -89,6 +89,7 @@ const LONG = [
   'test/docs/nightly-job.test.ts',
   'test/docs/replicas.test.ts',
   'test/embed/auto-backups.test.ts',
+  'test/embed/service.test.ts',
   'test/service/scripts.test.ts',
   'test/embed/cut-off-nodes.test.ts',
   'test/embed/dates.test.ts',

@@ -147,15 +147,7 @@ export class Engine {
     const spares = this.autopilot?.spares.bind(this.autopilot);
     this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew, spares });
     const hasUnsavedDrop = (): boolean => this.saver.hasUnsavedDrop;
-    this.machines = this.#part(
-      new MachineVersions(
-        runtime,
-        options.stateMachine,
-        this.level,
-        hasUnsavedDrop,
-        options.delaysMachines,
-      ),
-    );
+    this.machines = this.#part(new MachineVersions(runtime, options, this.level, hasUnsavedDrop));
     this.#part(this.level);
     this.changes = this.#part(
       new MemberChanges(raft, peers, this.level, this.machines, stamp, unavailable),

@@ -177,7 +177,9 @@ describe('owners and storages', { concurrency: 3 }, () => {
     });
     for (const _ of [1, 2]) await assert.rejects(old.start(), /is out of date/);
   });
+});
 
+describe('mishaps', { concurrency: 3 }, () => {
   test('[AUTO-9] a survivor saves what it has, when it stops without a leader', async (t) => {
     const { replica, saved, storage } = site(t);
     const discover = await freeRange();

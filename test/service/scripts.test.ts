@@ -124,7 +124,9 @@ describe('processes of a service', { concurrency: 2 }, () => {
     assert.ok(readdirSync(cwd).includes('.holdfast'));
     assert.deepEqual(await script.kill('SIGTERM'), [143, null]);
   });
+});
 
+describe('deploys of a service', { concurrency: 2 }, () => {
   test('[SERVICE-11] production can roll a new version back', async (t) => {
     const { run } = project(t);
     const works = `${TRY_START} await sleep(500); await node.stop();`;

@@ -39,18 +39,8 @@ export function asLocal(
   log: NodeLogger,
 ): Backend {
   const { clusterName: name } = client;
-  // A test must not see the jobs of the development server.
-  const folder = isTest(process.env) ? `${name}.test` : name;
-  const path =
-    options.data === undefined ? join(projectData(process.argv[1]), folder) : resolve(options.data);
-  const { listen = ANY_PORT, store = storeIn(path), create = true } = options;
-  if (store.kind === 'memory') {
-    const remedy = 'leave it out. Replicas use memory by default, and tests have testService';
-    throw new HoldfastError('invalid-argument', `store: processes cannot share memory: ${remedy}`);
-  }
-  const settings = { snapshotEveryEntries: SNAPSHOT_ENTRIES, ...options.settings };
-  const peers = { [ID]: options.advertise ?? listen };
-  const setup = { ...options, id: ID, clusterName: name, listen, peers, store, settings };
+  const { path, create, ...setup } = setupOf(name, options);
+  const { store } = setup;
   const resolved = resolveOptions(setup);
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
   const environment = systemEnvironment(log, true);
@@ -105,6 +95,21 @@ export function asLocal(
         : openSharedStore(host, events));
     },
   };
+}
+
+function setupOf(name: string, options: ServiceOptions) {
+  // A test must not see the jobs of the development server.
+  const folder = isTest(process.env) ? `${name}.test` : name;
+  const path =
+    options.data === undefined ? join(projectData(process.argv[1]), folder) : resolve(options.data);
+  const { listen = ANY_PORT, store = storeIn(path), create = true } = options;
+  if (store.kind === 'memory') {
+    const remedy = 'leave it out. Replicas use memory by default, and tests have testService';
+    throw new HoldfastError('invalid-argument', `store: processes cannot share memory: ${remedy}`);
+  }
+  const settings = { snapshotEveryEntries: SNAPSHOT_ENTRIES, ...options.settings };
+  const peers = { [ID]: options.advertise ?? listen };
+  return { ...options, path, create, id: ID, clusterName: name, listen, peers, store, settings };
 }
 
 /** See `SharedStoreHost.lacks`. */

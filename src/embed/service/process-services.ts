@@ -68,6 +68,9 @@ function processHost(
   // Only the main thread gets signals, and builds and test runners import modules in Workers.
   const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
   const drains: Drain[] = [];
+  const besideListeners = (forMs: number): Promise<void> =>
+    service().registry.lockFunctionsEnd(forMs);
+  const isScript = (): boolean => !service().isServer;
   let started: StartedNode | undefined;
   return {
     // Copies, since `moveTo` overwrites them.
@@ -89,9 +92,6 @@ function processHost(
     },
     async supervise({ stop }, start) {
       if (shutdown === undefined) return await start();
-      const besideListeners = (forMs: number): Promise<void> =>
-        service().registry.lockFunctionsEnd(forMs);
-      const isScript = (): boolean => !service().isServer;
       started = await startWithShutdown(
         new Participant({ ...shutdown, besideListeners, isScript }, stop, log),
         start,

@@ -8,6 +8,7 @@ const HARMLESS = [
   // SvelteKit's server only closes its port.
   /sveltekit:shutdown/,
 ];
+const isHarmless = (one: unknown): boolean => HARMLESS.some((known) => known.test(String(one)));
 
 const named = new WeakSet<object>();
 
@@ -28,7 +29,6 @@ function exitRemedy(): string {
 /** Returns the listeners that may do work of their own, or end the process. */
 export function otherListeners(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
   if (isDevelopment()) return [];
-  const isHarmless = (one: unknown): boolean => HARMLESS.some((known) => known.test(String(one)));
   return process.listeners(signal).filter((one) => !own.includes(one) && !isHarmless(one));
 }
 

@@ -51,15 +51,14 @@ export class MachineVersions {
   /** `hasUnsavedDrop`: whether this node's last snapshot still has a machine that was dropped. */
   constructor(
     runtime: Runtime,
-    machine: StateMachine,
+    options: Pick<NodeOptions, 'stateMachine' | 'delaysMachines'>,
     level: ClusterLevel,
     hasUnsavedDrop: () => boolean,
-    delays?: NodeOptions['delaysMachines'],
   ) {
-    this.#delays = delays;
+    this.#delays = options.delaysMachines;
     this.#hasUnsavedDrop = hasUnsavedDrop;
     this.#runtime = runtime;
-    this.#machine = machine;
+    this.#machine = options.stateMachine;
     this.#level = level;
   }
 

@@ -109,7 +109,6 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
   const { id, clusterName, address, settings, limits } = resolved;
   const { registry, activity } = registryOf(setup);
-  registry.leaderSide.leases.downtime = hooks.downtime;
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(setup);
@@ -171,9 +170,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     unhandled,
   });
   const tasks = [{ stop: runTreeWork(registry, environment) }, notice, unhandled];
-  const stopBackgroundTasks = (): void => {
-    for (const task of tasks) task.stop();
-  };
+  const stopBackgroundTasks = (): void => tasks.forEach((task) => task.stop());
   const whyCannotRejoin = transport.whyCannotRejoin.bind(transport);
   return { node, service, registry, stopBackgroundTasks, whyCannotRejoin };
 }
@@ -235,7 +232,7 @@ function tlsOf(tls: ServerTls | undefined): { readonly tls?: RenewableTls } {
   return tls === undefined ? {} : { tls: renewable(tls) };
 }
 
-function registryOf({ resolved, environment }: InstanceOptions): {
+function registryOf({ resolved, environment, hooks }: InstanceOptions): {
   readonly registry: RegistryStateMachine;
   readonly activity: MachineActivity;
 } {
@@ -244,5 +241,6 @@ function registryOf({ resolved, environment }: InstanceOptions): {
   const observer = new MachineActivity(environment, [...machines.keys()], isLeader);
   const jobs = new JobsMachine();
   const registry = new RegistryStateMachine({ limits: resolved.limits, machines, jobs, observer });
+  registry.leaderSide.leases.downtime = hooks.downtime;
   return { registry, activity: observer };
 }
