@@ -18,9 +18,10 @@ let at: string[] = [];
 let node: RunningCli;
 
 function startWith(variables: Record<string, string>, ...args: string[]): RunningCli {
-  Object.assign(process.env, variables);
+  const { env } = process;
+  process.env = { PATH: env['PATH'], ...variables };
   const running = startCli(args);
-  for (const name of Object.keys(variables)) delete process.env[name];
+  process.env = env;
   return running;
 }
 

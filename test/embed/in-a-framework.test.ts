@@ -14,7 +14,7 @@ import { Program } from './support/signalled-program.ts';
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
 after(() => rmSync(directory, { recursive: true }));
 const filter = (path: string) => !/\.(?:ts|map|tsbuildinfo)$/.test(path);
-for (const path of ['dist/src', 'package.json'])
+for (const path of ['dist/src', 'dist/adapters', 'package.json'])
   cpSync(path, join(directory, path), { recursive: true, filter });
 symlinkSync(resolve('node_modules'), join(directory, 'node_modules'));
 const COPY = pathToFileURL(join(directory, 'dist/src/index.js')).href;

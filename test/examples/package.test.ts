@@ -16,7 +16,7 @@ interface Manifest {
 
 const manifest: Manifest = JSON.parse(readFileSync('package.json', 'utf8'));
 const IMPORT = /^(?:import|export)\b[^;'"]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)/gm;
-const ADAPTER = /^dist\/(adapters\/|bundle\/(sqlite|level)\.js$)/;
+const ADAPTER = /^dist\/(adapters\/|bundle\/(sqlite|level|s3)\.js$)/;
 let packed = new Set<string>();
 
 /** The package of `name/entry` or `@scope/name/entry`. */
