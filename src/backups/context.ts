@@ -8,6 +8,8 @@ export interface BackupSettings {
   readonly clusterName: string;
   /** Names this process to those that find it as the owner. */
   readonly host: string;
+  /** Whether the storage is the user's own, which no suite has tested. */
+  readonly isCustom?: boolean;
   readonly everyMs: number;
   /** See `maxBackupGrowthBytes`. */
   readonly maxGrowthBytes: number;

@@ -30,6 +30,7 @@ export class Ownership {
   readonly #environment: Environment;
   readonly #own: Omit<Owner, 'clusterId' | 'replica'>;
   #isProven = false;
+  #isSound: boolean;
   #beats = 0;
   /** The owner's record, and since when it has been the same. */
   #seen: { readonly text: string; readonly sinceMs: number } | undefined;
@@ -37,8 +38,9 @@ export class Ownership {
   constructor(
     storage: TimedStorage,
     environment: Environment,
-    { clusterName, host }: Pick<Owner, 'clusterName' | 'host'>,
+    { clusterName, host, isCustom }: Pick<Owner, 'clusterName' | 'host'> & { isCustom?: boolean },
   ) {
+    this.#isSound = isCustom !== true;
     this.#storage = storage;
     this.#environment = environment;
     this.#own = { clusterName, host, writer: environment.newId() };
@@ -50,6 +52,8 @@ export class Ownership {
     // An outage of the storage must not count as the owner's silence.
     this.#seen = undefined;
     await this.#prove(signal);
+    if (!this.#isSound) await this.#storage.checkRoundTrip(signal);
+    this.#isSound = true;
     const askedAtMs = this.#environment.now();
     const catalog = await this.#storage.catalog(signal);
     const [[recorded = 0], [newest]] = [catalog.owners, catalog.backups];

@@ -32,6 +32,7 @@ export class Saver {
   /** This cluster's epoch; undefined while it is not known to own the storage. */
   #epoch: number | undefined;
   readonly #sinceMs: number;
+  #makesRoomAtMs = -Infinity;
   #otherCluster = '';
   /** The date since which the state has changes that no backup has. */
   #unsavedSince: number | undefined;
@@ -184,7 +185,10 @@ export class Saver {
   /** A write that the storage rejects may fit once the outdated files are gone. */
   #orMakeRoom<T>(writing: Promise<T>, epoch: number, signal: AbortSignal): Promise<T> {
     return writing.catch((error: unknown) => {
-      if (!(error instanceof HoldfastError)) this.#thin(1, epoch, signal).catch(() => undefined);
+      const { environment, everyMs } = this.#context;
+      if (error instanceof HoldfastError || environment.now() < this.#makesRoomAtMs) throw error;
+      this.#makesRoomAtMs = environment.now() + everyMs;
+      this.#thin(1, epoch, signal).catch(() => undefined);
       throw error;
     });
   }

@@ -1,4 +1,5 @@
 /** Calls a storage with deadlines, also one that hangs and ignores its signal. */
+import { Readable } from 'node:stream';
 import { HoldfastError } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import { onAbort } from '../system/index.ts';
@@ -71,6 +72,19 @@ export class TimedStorage {
       (own, on) => this.#storage.write(name, chunks(on), own),
       stallMs,
     );
+  }
+
+  /** Rejects unless a file that was written is listed under its name, and has the same bytes. */
+  async checkRoundTrip(signal: AbortSignal): Promise<void> {
+    const [name, bytes] = ['probe.bin', Buffer.from([0, 10, 13, 128, 255])];
+    const read: Uint8Array[] = [];
+    await this.write(name, Readable.from([bytes]), signal);
+    await this.read(name, (chunk) => read.push(Buffer.from(chunk)), signal);
+    const files = await this.#call('list', signal, (own) => this.#storage.list(own));
+    const isListed = files.some((file) => file.name === name);
+    if (isListed && bytes.equals(Buffer.concat(read))) return;
+    const rule = isListed ? '`read` must yield the bytes' : '`list` must return the names';
+    throw new HoldfastError('invalid-argument', `its ${rule} that \`write\` has got`);
   }
 
   /** `work` may call `progressed`, which renews the deadline, and throws after it. */

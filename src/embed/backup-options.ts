@@ -58,6 +58,12 @@ export async function openBackups(
   if (backups === undefined) return undefined;
   const storage = withGzip(typeof backups === 'string' ? await storageAt(backups) : backups);
   const maxGrowthBytes = node.serviceLimits.maxBackupGrowthBytes;
-  const settings = { clusterName: node.clusterName, host: hostname(), everyMs, maxGrowthBytes };
+  const settings = {
+    clusterName: node.clusterName,
+    host: hostname(),
+    everyMs,
+    maxGrowthBytes,
+    isCustom: typeof backups !== 'string',
+  };
   return new AutoBackups(storage, settings, environment, () => emptyRegistry(node));
 }

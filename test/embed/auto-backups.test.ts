@@ -147,7 +147,9 @@ describe('owners and storages', { concurrency: 3 }, () => {
     const { fixed, replica, logs, root, storage, saved } = site(t);
     const missing = { backups: join(root, 'no', 'volume') };
     const careless = Object.assign(new DirectoryStorage(root), { create: async () => true });
-    storage.write = () => new Promise(() => undefined);
+    const write = storage.write.bind(storage);
+    storage.write = (name, ...rest) =>
+      name.endsWith('.gz') ? new Promise(() => undefined) : write(name, ...rest);
     for (const options of [missing, { backups: careless }, { backups: storage }]) {
       assert.equal(await (await fixed(options)).registry.increment('a'), 1);
     }
@@ -223,6 +225,17 @@ describe('mishaps', { concurrency: 3 }, () => {
     for (let i = 0; i < 16; i++) {
       await node.registry.increment('count');
       await until('a backup', async () => (await saved())[0]?.index === node.status().appliedIndex);
+    }
+  });
+});
+
+describe('faulty storages', () => {
+  test('[AUTO-5] one that changes names or bytes is named at the start', async (t) => {
+    const { fixed, root, logs } = site(t);
+    const faults = { list: async () => [], read: () => new PassThrough().end('text') };
+    for (const [method, fault] of Object.entries(faults)) {
+      await fixed({ backups: Object.assign(new DirectoryStorage(root), { [method]: fault }) });
+      await logs(new RegExp(`its .${method}. must`));
     }
   });
 

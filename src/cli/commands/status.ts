@@ -226,7 +226,11 @@ function statusTable(endpoints: readonly StatusRow[]): string {
  * since a table cell truncates them.
  */
 function printTable(rows: readonly StatusRow[]): void {
-  printText(statusTable(rows));
+  const shown = statusTable(rows);
+  printText(shown);
+  for (const backups of rows.flatMap(({ status }) => status?.backups ?? [])) {
+    if (shown.includes('…')) process.stderr.write(`${lastBackupText(backups, Date.now())}\n`);
+  }
   const losses = rows.map(({ status }) => recoveryNote(status?.replica?.recovery, Date.now()));
   for (const loss of new Set(losses)) if (loss) process.stderr.write(`warning: ${loss}\n`);
   for (const { status } of rows) {
