@@ -258,7 +258,7 @@ cases.set(
     for (const { registry } of [alone, nodes[0]!]) {
       await registry.access.addUser('ops', { roles: ['root'], password: 'o' });
     }
-    await assert.rejects(alone.registry.access.close(), /deploy the replicas with tls/);
+    await assert.rejects(alone.registry.access.close(), /replicas with a secret, or with tls/);
     await nodes[0]!.registry.access.close();
     for (const node of nodes) {
       assert.throws(() => node.renewCertificates(tlsOf('b')), /admit only the same subject/);
