@@ -90,7 +90,9 @@ async function checkCurrent(
   const text = `${path} is out of date, since the service has run on another directory meanwhile`;
   throw new HoldfastError(
     'wrong-cluster',
-    `${text}: move it away, to begin from the newest backup`,
+    `${text}. Stop any process that has these backups and another HOLDFAST_DATA. Then move this ` +
+      'directory away, to begin from the newest backup. Keep it, since after a crash it may have ' +
+      'writes that the backups lack',
   );
 }
 
