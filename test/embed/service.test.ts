@@ -212,6 +212,13 @@ test('[SERVICE-6] [SERVICE-8] a build, a test and a forgotten start all exit', a
   assert.equal(hasFiles, false);
 });
 
+test('[SERVICE-5] HOLDFAST_LOG_LEVEL shows more lines without the option log', async () => {
+  const program = "await Holdfast.service('shop').registry.put('a', '1');";
+  const { stderr } = await run(program, { HOLDFAST_LOG_LEVEL: 'info' });
+  assert.match(stderr, /holdfast: info: .*is the leader/);
+  assert.doesNotMatch(stderr, /holdfast: debug/);
+});
+
 test('[SERVICE-7] a stop at any moment of the start leaves nothing open', async () => {
   const [own, absent] = await freePorts(2);
   const { stdout } = await run(`

@@ -81,12 +81,12 @@ function processHost(
     backend() {
       if (isBuild(process.env)) return undefined;
       const chosen = withVariables(options, process.env);
-      log.level = chosen.logLevel ?? 'info';
+      log.configure(chosen);
       const backend = backendOf(name, chosen, log);
       const line = `${name} ${backend.description}`;
       log.write('info', line);
       // The default log leaves `info` out.
-      if (!options.log && log.newest('info') !== undefined) printToStderr(`holdfast: ${line}`);
+      if (!chosen.log && log.newest('info') !== undefined) printToStderr(`holdfast: ${line}`);
       if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
       return backend;
     },

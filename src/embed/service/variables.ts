@@ -1,8 +1,9 @@
 /** Reads from the environment variables what a service's options leave open. */
 import { relative } from 'node:path';
-import { HoldfastError, LOG_LEVELS, oneLine } from '../../base/index.ts';
+import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
 import { parseAddresses, parseDiscover } from '../../base/index.ts';
 import { parseSwitch } from '../../protocol/index.ts';
+import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
 import type { ServiceOptions } from './api.ts';
 
@@ -48,6 +49,11 @@ const PLATFORMS = {
   VERCEL_REGION: 'Vercel',
 };
 
+/** Without `log`, a node prints only warnings and errors, whatever its level is. */
+function print(level: LogLevel, line: string): void {
+  printToStderr(`holdfast: ${level}: ${line}`);
+}
+
 function httpAt(text: string): ServiceOptions['http'] {
   const plain = /^http:\/\/(.*)/.exec(text)?.[1];
   return plain === undefined ? { listen: text } : { listen: plain, tls: false };
@@ -71,6 +77,7 @@ export function withVariables(given: ServiceOptions, variables: Variables): Serv
     if (options[name] !== undefined) continue;
     throw invalid(`${variable} must be ${rule}, not '${oneLine(text, 40)}'`);
   }
+  if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
   if (given.tls === undefined) options['secret'] ??= secretFromVariables(variables);
   if (!('endpoints' in options || 'discover' in options)) checkDevelopment(variables);
   return { discover: 'local', insecure: false, ...options };

@@ -30,7 +30,7 @@ const HOW_TO_SILENCE = 'holdfast: the option `log` can redirect or silence log l
 let hasPrinted = false;
 
 export class NodeLogger {
-  readonly #options: KeptLogOptions;
+  #options: KeptLogOptions;
   #level: LogLevel;
   /** The previous buffer of lines. `#newer` replaces it when full. */
   #older: readonly KeptLine[] = [];
@@ -40,6 +40,12 @@ export class NodeLogger {
   constructor(options: KeptLogOptions = {}) {
     this.#options = options;
     this.#level = options.logLevel ?? 'info';
+  }
+
+  /** For an owner that learns its options only at its start. */
+  configure(options: KeptLogOptions): void {
+    this.#options = options;
+    this.level = options.logLevel ?? 'info';
   }
 
   /** The lowest level that is logged. */
