@@ -9,6 +9,8 @@ export function recognizeInAllCopies(type: { readonly prototype: object }, name:
   const brand = Symbol.for(`holdfast.${name}`);
   Object.defineProperty(type.prototype, brand, { value: true });
   Object.defineProperty(type, Symbol.hasInstance, {
+    // A program with two releases may have its own rule.
+    configurable: true,
     value(this: unknown, value: unknown): boolean {
       if (this !== type) return Function.prototype[Symbol.hasInstance].call(this, value);
       if (typeof value !== 'object' || value === null) return false;
