@@ -9,7 +9,8 @@ import { withoutTimingWarnings } from '../../dist/test/docs/timing-warnings.js';
 import { freePorts } from '../../dist/test/support/ports.js';
 import { untilWith } from '../../dist/test/support/until.js';
 
-const until = untilWith({ withinMs: 120_000, everyMs: 100 });
+// A build of Next.js takes 30 s, but over two minutes beside other suites.
+const until = untilWith({ withinMs: 240_000, everyMs: 100 });
 /** Leaves out the compiler's count of errors, and names of files such as `/error.js`. */
 const NOISE = /warn|⚠|^⨯|(?<!Found 0 |\/)error/i;
 const running = new Set();
