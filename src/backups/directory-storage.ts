@@ -2,9 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { link, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { HoldfastError, lacksDirectorySync } from '../base/index.ts';
+import { HoldfastError } from '../base/index.ts';
 import { dateNow } from '../system/index.ts';
 import { rename } from '../system/rename.ts';
+import { syncNames } from '../system/sync-names.ts';
 import type { BackupStorage, StoredFile } from './storage.ts';
 
 const PART = /^holdfast-[\da-f-]{36}\.part$/;
@@ -93,13 +94,6 @@ export class DirectoryStorage implements BackupStorage {
     } finally {
       await rm(part, { force: true });
     }
-    const directory = await open(this.address, 'r');
-    try {
-      await directory.sync();
-    } catch (error) {
-      if (!lacksDirectorySync(error)) throw error;
-    } finally {
-      await directory.close();
-    }
+    await syncNames(this.address);
   }
 }

@@ -8,7 +8,6 @@ import {
   readdirSync,
   statSync,
 } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError, lacksDirectorySync, messageOf } from '../base/index.ts';
 import { isFull } from './errors.ts';
@@ -38,18 +37,6 @@ export function syncDirectory(path: string): void {
     if (!lacksDirectorySync(error)) throw error;
   } finally {
     closeSync(directory);
-  }
-}
-
-/** Like `syncDirectory`, but asynchronous. */
-export async function syncNames(path: string): Promise<void> {
-  const directory = await open(path, 'r');
-  try {
-    await directory.sync();
-  } catch (error) {
-    if (!lacksDirectorySync(error)) throw error;
-  } finally {
-    await directory.close();
   }
 }
 

@@ -5,7 +5,7 @@
 import { closeSync, constants, existsSync, openSync, readdirSync, readSync, rmSync } from 'node:fs';
 import { open, rm, type FileHandle } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { syncNames } from './directory.ts';
+import { syncNames } from '../system/sync-names.ts';
 import { readFailure, writeFailure } from './errors.ts';
 import { ReadBuffer } from './read-buffer.ts';
 import { STORED_CHUNK_BYTES } from './record-codec.ts';

@@ -27,8 +27,8 @@ export interface Offer {
    */
   readonly state: 'up' | 'leaving' | 'late';
   /**
-   * Of a leaving replica with backups. `draining`: its program still makes calls. `due`: it is
-   * about to end, so a final backup cannot wait.
+   * The progress of a leaving replica with backups. `draining`: its program still makes calls.
+   * `due`: it is about to end, so a final backup cannot wait.
    */
   readonly stop?: 'draining' | 'due' | undefined;
   /** Whether the replica has followed `Placement.closing`. */

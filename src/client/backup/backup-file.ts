@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { open, unlink, type FileHandle } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { HoldfastError, lacksDirectorySync, messageOf } from '../../base/index.ts';
+import { HoldfastError, messageOf } from '../../base/index.ts';
 import { rename } from '../../system/rename.ts';
+import { syncNames } from '../../system/sync-names.ts';
 import { unawaited } from '../../system/index.ts';
 import type { ReadSnapshot, SnapshotSummary } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
@@ -48,7 +49,7 @@ export async function saveBackup(
   const bytes = await writePart(backup, part, onProgress);
   if (!force && (await backupTarget(file)).exists) throw existing(file);
   await rename(part, path);
-  await syncDirectoryOf(path);
+  await syncNames(dirname(resolve(path)));
   return bytes;
 }
 
@@ -100,17 +101,6 @@ async function writeTo(
     return bytes;
   } finally {
     await handle.close();
-  }
-}
-
-async function syncDirectoryOf(file: string): Promise<void> {
-  const directory = await open(dirname(resolve(file)), 'r');
-  try {
-    await directory.sync();
-  } catch (error) {
-    if (!lacksDirectorySync(error)) throw error;
-  } finally {
-    await directory.close();
   }
 }
 

@@ -3,7 +3,7 @@ import { constants, fstatSync, readdirSync, readSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncNames } from '../directory.ts';
+import { syncNames } from '../../system/sync-names.ts';
 import { rename } from '../../system/rename.ts';
 import { isFull } from '../errors.ts';
 import type { ReadBuffer } from '../read-buffer.ts';
