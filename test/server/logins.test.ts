@@ -225,6 +225,16 @@ test('[SRV-77] a cluster without users says so, and its clients go on', async ()
   assert.equal(await client.read('a'), 'ok');
 });
 
+test('[SRV-77] a node catches up before it says again that there are no users', async () => {
+  const service = new TestService();
+  const client = new TestClient(service);
+  const step = { type: 'begin', method: 'password', name: 'ann', nonce: randomBytes(16) };
+  for (const barriers of [[], ['linearizable']]) {
+    assert.equal((await client.ask({ type: 'login', step })).type, 'error');
+    assert.deepEqual(service.node.barriers, barriers);
+  }
+});
+
 test('[SRV-79] only a node may act for another login, and then has no more rights', async () => {
   const { service, login } = withAnn();
   const outsider = new TestClient(service);

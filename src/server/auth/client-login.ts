@@ -50,6 +50,11 @@ export class ClientLogin {
   #authorizedBy: Rights | undefined = undefined;
   #id = GUEST;
   #hasEnded = false;
+  /**
+   * Whether the client was sent on without a login. If it tries again, the leader has demanded
+   * one, so this node lags behind.
+   */
+  #foundNoUsers = false;
 
   /**
    * @param given the id of a login that needs no proof; undefined to use the client's certificate
@@ -115,12 +120,14 @@ export class ClientLogin {
       });
     };
     const { level } = this.#logins.registry;
-    if (this.#logins.awaitsUsers) {
+    if (this.#logins.awaitsUsers || (this.#foundNoUsers && !supports(level, 'authorization'))) {
+      this.#foundNoUsers = false;
       this.#logins.catchUp((error) => {
         if (error === undefined) this.take(step, done);
         else result(error);
       });
     } else if (!supports(level, 'authorization')) {
+      this.#foundNoUsers = true;
       const needed = levelFor('authorization');
       const rule = `users need cluster level ${needed}, but the cluster is at level ${level}`;
       result(new HoldfastError('wrong-version', `${rule}: upgrade all members`));
