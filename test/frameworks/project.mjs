@@ -11,8 +11,11 @@ import { untilWith } from '../../dist/test/support/until.js';
 
 // A build of Next.js takes 30 s, but over two minutes beside other suites.
 const until = untilWith({ withinMs: 240_000, everyMs: 100 });
-/** Leaves out the compiler's count of errors, and names of files such as `/error.js`. */
-const NOISE = /warn|⚠|^⨯|(?<!Found 0 |\/)error/i;
+/**
+ * Leaves out the compiler's count of errors, names of files such as `/error.js`, and the advice
+ * that Next.js gives at each first build with `CI` set.
+ */
+const NOISE = /warn|⚠(?! No build cache found)|^⨯|(?<!Found 0 |\/)error/i;
 const running = new Set();
 
 /** Kills the commands that still run, with the processes that they have started. */
