@@ -27,6 +27,8 @@ export interface Catalog {
 
 const BACKUP = /^(\d{8}T\d{6}Z)-(\d+)-(\d+)-(\d+)(-final)?\.hfb\.gz$/;
 const HOUR_MS = 3_600_000;
+/** Kubernetes restarts a crashed container within five minutes. */
+const RECENT_MS = HOUR_MS / 4;
 const KEEP_NEWEST = 10;
 /** The last backup is also kept of so many of the latest hours and days that have any. */
 const KEEP_PERIODS = [
@@ -72,4 +74,11 @@ export function outdated({ backups, owners }: Catalog): string[] {
   }
   const others = backups.filter((backup) => !kept.has(backup));
   return [...others.map(({ name }) => name), ...owners.slice(KEEP_NEWEST).map(ownerName)];
+}
+
+/** Counts the latest owners in a row, up to that of `epoch`, that have saved no final backup. */
+export function recentCrashes(backups: Catalog['backups'], epoch: number, date: number): number {
+  const newest = backups.slice(0, KEEP_NEWEST);
+  const sound = newest.find(({ isFinal, savedAt }) => isFinal || savedAt < date - RECENT_MS);
+  return epoch - ((sound ?? newest.at(-1))?.epoch ?? epoch);
 }

@@ -8,7 +8,7 @@ import { BackupDecoder } from '../protocol/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import { OWN_SEED_ADDRESS, type LogPosition } from '../replica/index.ts';
 import { onAbort } from '../system/index.ts';
-import type { BackupFile } from './catalog.ts';
+import { recentCrashes, type BackupFile } from './catalog.ts';
 import { dateOf, sleep, type BackupContext } from './context.ts';
 import { HEARTBEAT_MS, SILENT_MS, type Survey } from './ownership.ts';
 import { STALL_MS } from './timed-storage.ts';
@@ -17,6 +17,10 @@ const POLL_MS = 1_000;
 /** A survivor with data goes on without a storage that has failed for this long. */
 const SURVIVOR_WAIT_MS = 10_000;
 const TO_GO_BACK = 'To begin from an older backup, move the newer files away';
+const CRASH_LOOP =
+  'all replicas have crashed repeatedly. If a job or timer ends the process, each restore brings ' +
+  'it back. Set HOLDFAST_DATA to a folder that outlasts a crash: such a job then becomes a dead ' +
+  'letter, and docs/operators/runbooks/failing-entry.md can skip a timer';
 
 interface Loaded {
   readonly file: BackupFile;
@@ -67,7 +71,8 @@ export class Restorer {
       const reason =
         `${storage.address} belongs to a cluster on ${survey.owner?.host}, which this process ` +
         `does not find. It begins from the backup once that has stopped, or has been silent for ` +
-        `${SILENT_MS / 1_000} s, as after a crash. If it still runs, check \`discover\``;
+        `${SILENT_MS / 1_000} s, as after a crash. If it still runs, ` +
+        'check `discover` and `data`';
       this.#gate = mayOwn ? { type: claims ? 'claimed' : 'open' } : { type: 'closed', reason };
     } catch (error) {
       const rule = `a new cluster must look for a backup in ${storage.address} first`;
@@ -92,6 +97,8 @@ export class Restorer {
       const { epoch, state, owner, backups = [] } = this.#before ?? {};
       const isFinal = file.isFinal && file.epoch === epoch;
       this.#report(file, isFinal);
+      if (recentCrashes(backups, epoch ?? 0, dateOf(this.#context)) > 1)
+        environment.log('error', CRASH_LOOP);
       const silentMs = state === 'silent' ? SILENT_MS : 0;
       const { revision, time } = machine.beginHold(isFinal ? Infinity : silentMs);
       // The bootstrap raises it to the date. This covers a clock that is behind.

@@ -34,6 +34,7 @@ export class Saver {
   readonly #sinceMs: number;
   #makesRoomAtMs = -Infinity;
   #otherCluster = '';
+  #savedRightsAt = 0;
   /** The date since which the state has changes that no backup has. */
   #unsavedSince: number | undefined;
 
@@ -41,6 +42,11 @@ export class Saver {
     this.#context = context;
     this.#source = source;
     this.#sinceMs = context.environment.now();
+  }
+
+  /** The revision of the last change of users or permissions. */
+  get #rightsAt(): number {
+    return this.#source.registry.view.rights.records.at;
   }
 
   status(): Omit<BackupStatus, 'address' | 'problem'> {
@@ -131,7 +137,9 @@ export class Saver {
       if (isSaved) await attempt('save', signal, () => Promise.resolve());
       if (isSaved || epoch === undefined || environment.now() < notBeforeMs) continue;
       const pauseMs = Math.max(everyMs, (last?.bytes ?? 0) / MAX_BYTES_PER_MS);
-      if (last?.epoch === epoch && now >= last.savedAt && now < last.savedAt + pauseMs) continue;
+      const isEarly = last?.epoch === epoch && now >= last.savedAt && now < last.savedAt + pauseMs;
+      // A restore must not let a removed user in again.
+      if (isEarly && this.#rightsAt === this.#savedRightsAt) continue;
       const begunAtMs = environment.now();
       const isDone = await attempt('save', signal, () => this.#save(false, signal));
       const shareMs = Math.min((environment.now() - begunAtMs) / MAX_SHARE, MAX_PAUSE_MS);
@@ -152,7 +160,7 @@ export class Saver {
     }
     const { clusterId, lastTerm: term = 0 } = node.status();
     const { revision, time, changedBytes } = registry.view;
-    const [index, savedAt] = [node.appliedIndex, dateOf(this.#context)];
+    const [index, savedAt, rightsAt] = [node.appliedIndex, dateOf(this.#context), this.#rightsAt];
     const file = { savedAt, epoch, term, index, isFinal };
     const name = backupName(file);
     const snapshot = registry.snapshotChunks();
@@ -178,6 +186,7 @@ export class Saver {
       snapshot.return?.();
     }
     this.#last = { ...file, name, bytes: 0 };
+    this.#savedRightsAt = rightsAt;
     this.#unsavedSince = index === node.appliedIndex ? undefined : savedAt;
     environment.log('info', `saved the backup ${name} in ${storage.address}`);
   }

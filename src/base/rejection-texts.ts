@@ -95,7 +95,10 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     "this client's writes reached the cluster out of order ($1), so this one was rejected: retry",
   ],
   [/, and (\d+) is in force(\. `holdfast status`[\w ]+)$/, ', but version $1 is active$2'],
-  [/: it begins once every node was started with it(\. [\w `]+)$/, ': start all nodes with it$1'],
+  [
+    /: it begins once every node was started with it(\. [\w `]+)$/,
+    ': start all nodes with it$1. A new one waits a minute, so that you can roll back',
+  ],
   [/\. Commands that make it smaller are carried out$/, `. Delete data, or ${MORE_MEMORY}`],
   [
     /^the command cannot be carried out yet: [a-z ]+ level (\d+), this one is at (\d+)/,

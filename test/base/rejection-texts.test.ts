@@ -54,7 +54,8 @@ const REWORDED: readonly (readonly [replicated: string, shown: string])[] = [
   ],
   [
     `this cluster has no machine "m": it begins once every node was started with it. ${SEE_STATUS}`,
-    `"m": start all nodes with it. ${SEE_STATUS}`,
+    `"m": start all nodes with it. ${SEE_STATUS}. ` +
+      'A new one waits a minute, so that you can roll back',
   ],
   ['for the state. Commands that make it smaller are carried out', 'state. Delete data'],
   [

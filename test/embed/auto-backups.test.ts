@@ -37,6 +37,7 @@ function site(t: TestContext) {
   const own = () => ({ ...common, store: new MemoryLogStore(), signal: ended.signal });
   return {
     root,
+    lines,
     common,
     storage,
     replica: (discover: string, more: Partial<ReplicaOptions> = {}) =>
@@ -178,6 +179,32 @@ describe('owners and storages', { concurrency: 3 }, () => {
       data: join(root, 'one'),
     });
     for (const _ of [1, 2]) await assert.rejects(old.start(), /is out of date/);
+  });
+});
+
+describe('crashes of all', { concurrency: 2 }, () => {
+  test('[AUTO-14] a change of users is saved before the interval has passed', async (t) => {
+    const { fixed, saved } = site(t);
+    const node = await fixed({ backupInterval: '1h' });
+    await until('the first backup', async () => (await saved()).length > 0);
+    await node.registry.access.addUser('ann', { password: 'a' });
+    await until('the next', async () => (await saved()).length > 1);
+  });
+
+  test('[AUTO-15] a restore names a loop of crashes', async (t) => {
+    const { replica, saved, storage, lines } = site(t);
+    const discover = await freeRange();
+    for (const epoch of [1, 2, 3, 4]) {
+      const node = await replica(discover);
+      await until('its backup', async () => (await saved())[0]?.epoch === epoch);
+      await node.stop({ handOver: 0 });
+      // Spares the wait for the owner's silence.
+      await storage.delete(`owner-${epoch}.json`);
+      assert.equal(
+        lines.some((line) => /crashed repeatedly.*HOLDFAST_DATA/.test(line)),
+        epoch === 4,
+      );
+    }
   });
 });
 

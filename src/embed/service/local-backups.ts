@@ -55,7 +55,7 @@ interface Origin extends Pick<DiscoveryOptions, 'restore'> {
   readonly signal: AbortSignal;
 }
 
-/** Follows `backups`, `restore` and `create` as replicas do. Resolves to whether it restored. */
+/** Follows `create`, `backups` and `restore`. Resolves to whether it restored. */
 export async function seedIfEmpty(origin: Origin, environment: Environment): Promise<boolean> {
   const { store, path, id, clusterName, backups, restore: file, createUntil } = origin;
   const mayCreate = dateNow() < createUntil;
@@ -69,11 +69,13 @@ export async function seedIfEmpty(origin: Origin, environment: Environment): Pro
   await idle.release();
   if (stored?.clusterId) await checkCurrent(stored.clusterId, origin);
   if (stored?.clusterId !== '') return false;
-  if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return true;
+  // A restore would supersede the store on a volume that is only mounted late.
   if (!mayCreate) {
     const rule = `${path} has no data, and \`create\` (HOLDFAST_CREATE) allows no new store`;
-    throw new HoldfastError('data-directory', `${rule}: check that its volume is mounted`);
+    const remedy = 'check that its volume is mounted. If that is lost, start once without `create`';
+    throw new HoldfastError('data-directory', `${rule}: ${remedy}`);
   }
+  if (backups !== undefined && (await restoreNewest(backups, origin, environment))) return true;
   if (file === undefined) return false;
   await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
   environment.log('warn', `${path} had no data, so it begins from the backup ${file}`);
