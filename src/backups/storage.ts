@@ -8,7 +8,7 @@ export interface StoredFile {
  * A flat folder for automatic backups, which all nodes reach. A call must see the effect of every
  * call that has resolved before it began. Holdfast retries after any error, and aborts `signal`
  * when it gives a call up. Names have only letters, digits, `-` and `.`. The final backup follows
- * `onShutdown`, so leave the storage's connections open.
+ * `onShutdown`, so close the storage's connections in `afterShutdown`.
  */
 export interface BackupStorage {
   /** Names the storage in messages, so it must not contain credentials. */

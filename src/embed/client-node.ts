@@ -153,7 +153,11 @@ export abstract class ClientNode implements HoldfastNode {
   }
 
   onShutdown(drain: Drain): void {
-    addDrain(this, drain);
+    addDrain(this, 'onShutdown', drain);
+  }
+
+  afterShutdown(cleanup: () => unknown): void {
+    addDrain(this, 'afterShutdown', cleanup);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

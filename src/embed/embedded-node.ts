@@ -118,13 +118,23 @@ export interface EmbeddedNode extends AsyncDisposable {
   stop(): Promise<void>;
   /**
    * Adds a function that finishes the work of your service when a signal ends the process. The node
-   * and its locks work until all these functions have ended, or `drainTimeout` has passed.
+   * and its locks work until all these functions have ended, or `drainTimeout` has passed. Jobs
+   * finish meanwhile, so close a database in `afterShutdown`.
    *
    * @throws HoldfastError `invalid-argument` if the node was started without the option `shutdown`
    * @example
    * node.onShutdown(() => server.close());
    */
   onShutdown(drain: Drain): void;
+  /**
+   * Adds a function that closes what your work uses, just before a signal ends the process. By then
+   * the functions of `onShutdown`, all jobs and the final backup have ended, and so has the node.
+   *
+   * @throws HoldfastError `invalid-argument` if the node was started without the option `shutdown`
+   * @example
+   * node.afterShutdown(() => pool.end());
+   */
+  afterShutdown(cleanup: () => unknown): void;
 }
 
 export interface NodeContext {
@@ -234,7 +244,11 @@ export abstract class NodeControls implements AsyncDisposable {
   }
 
   onShutdown(drain: Drain): void {
-    addDrain(this, drain);
+    addDrain(this, 'onShutdown', drain);
+  }
+
+  afterShutdown(cleanup: () => unknown): void {
+    addDrain(this, 'afterShutdown', cleanup);
   }
 
   get certificateExpiresAt(): number | undefined {

@@ -19,6 +19,7 @@ import { replicaTls, resolveDiscovery, type DiscoveryOptions } from './replica/o
 import { startReplica } from './replica/replica-node.ts';
 import type { HoldfastService, ServiceOptions } from './service/api.ts';
 import { serviceNamed } from './service/process-services.ts';
+import { callerOf } from './service/reloads.ts';
 import { resolveShutdown, type ShutdownOptions } from './shutdown/options.ts';
 import type { Stoppable } from './node-stop.ts';
 import { Participant } from './shutdown/participant.ts';
@@ -206,7 +207,7 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
  */
 function service(name: string, options?: ServiceOptions): HoldfastService {
   if (options !== undefined) checkKnownOptions('Holdfast.service', options, SERVICE_NAMES);
-  return serviceNamed(name, options);
+  return serviceNamed(name, options, () => callerOf(service));
 }
 
 /**

@@ -105,7 +105,10 @@ export interface Listeners {
   readonly http: HttpListener;
   readonly etcd: EtcdApiServer | undefined;
   readonly backups?: AutoBackups | undefined;
-  readonly hooks?: Pick<ServerHooks, 'downtime' | 'environment' | 'delaysMachines'>;
+  readonly hooks?: Pick<
+    ServerHooks,
+    'downtime' | 'offlineRenewals' | 'environment' | 'delaysMachines'
+  >;
 }
 
 /** The callbacks and metrics that a replica passes to each node that it starts. */

@@ -72,8 +72,8 @@ export class Notices {
   finalBackupFailed(): void {
     const line =
       'all replicas stop, but no final backup was saved in time: only their stores have the ' +
-      'writes since the last backup. Check the storage of backups, and that no `onShutdown` ' +
-      'closes it, or raise handOver';
+      'writes since the last backup. Check the storage of backups, close it only in ' +
+      '`afterShutdown`, or raise handOver';
     this.#environment.log('error', line);
   }
 

@@ -116,7 +116,7 @@ test('[FRAMEWORK-4] a second replica of one cluster in a process causes a warnin
 });
 
 for (const [setting, remedy] of [
-  ['', /into node\.onShutdown/],
+  ['', /in node\.afterShutdown/],
   ["process.env.NEXT_RUNTIME = 'nodejs';", /NEXT_MANUAL_SIG_HANDLE=true/],
 ] as const) {
   test(`[SHUTDOWN-20] another listener and its exit are reported: ${remedy.source}`, async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
@@ -126,6 +126,89 @@ describe('processes of a service', { concurrency: 2 }, () => {
   });
 });
 
+describe('a service in development', { concurrency: 2 }, () => {
+  for (const signal of ['SIGCONT', 'SIGKILL'] as const) {
+    test(`[SHARE-4] a lock outlasts a paused holder that gets ${signal}`, async (t) => {
+      const { start, run } = project(t);
+      const holder = start(SERVER);
+      await holder.prints('ready');
+      const other = start(`await node.start();
+        const { signal } = await registry.acquire('a', { ttl: '6s' });
+        signal.addEventListener('abort', () => console.log('lost'));
+        console.log('holds');`);
+      await other.prints('holds');
+      void holder.kill('SIGSTOP');
+      await sleep(8_500);
+      void holder.kill(signal);
+      await sleep(1_000);
+      const tries = `const got = registry.withLock('a', { try: true }, () => 'got it');
+        console.log(await got.catch(({ code }) => code));`;
+      assert.equal(await run(tries), 'locked');
+      assert.equal(other.seen.out, 'holds\n');
+      await other.kill();
+      await until('the notes run out', async () => (await run(tries)) === 'got it');
+    });
+  }
+
+  test('[SERVICE-9] each run of a test begins empty, and leaves no file', async (t) => {
+    const { run, cwd } = project(t);
+    const counts = "console.log(await registry.increment('n'));";
+    for (const _ of [1, 2]) assert.equal(await run(counts, { NODE_ENV: 'test', TMPDIR: cwd }), '1');
+    const ofNode = { NODE_TEST_CONTEXT: 'child', TMPDIR: cwd };
+    assert.equal(await run(`process.argv[1] = 'a.test.js'; ${counts}`, ofNode), '1');
+    assert.deepEqual(readdirSync(cwd), ['package.json']);
+  });
+
+  test('[SERVICE-3] a job that a reloaded module has dropped is named', async (t) => {
+    const { start, cwd } = project(t);
+    const declares = `import { Holdfast } from '${entry}';
+      const { jobs } = Holdfast.service('shop');
+      for (const name of new URL(import.meta.url).searchParams.keys())
+        jobs.queue(name).work(() => {});`;
+    for (const file of ['a.mjs', 'b.mjs']) writeFileSync(join(cwd, file), declares);
+    const loads = ['a.mjs?kept&old', 'b.mjs?other', 'a.mjs?kept&new', 'a.mjs?new&kept'];
+    const source = loads.map((one) => `await import('./${one}');`).join('');
+    const server = start(source + SERVER, { NODE_ENV: 'development' });
+    await server.prints('ready');
+    assert.deepEqual(server.seen.err.match(/\w+(?= was not declared again)/g), ['old']);
+  });
+});
+
+describe('the start and the end of a server', { concurrency: 2 }, () => {
+  test("[SERVICE-5] SvelteKit's built server counts as production", async (t) => {
+    const { run, cwd } = project(t);
+    mkdirSync(join(cwd, 'build/client/_app'), { recursive: true });
+    writeFileSync(join(cwd, 'build/handler.js'), '');
+    const starts = `process.argv[1] = 'build'; ${TRY_START} node.stop();`;
+    assert.match(await run(starts), /build of SvelteKit, so set HOLDFAST_DISCOVER/);
+  });
+
+  test('[SHUTDOWN-21] cleanup follows drains, jobs and the final backup', async (t) => {
+    const source = `import { readdirSync } from 'node:fs';
+      node.afterShutdown(() => Promise.reject(new Error('a broken pool')));
+      node.afterShutdown(async () => {
+        const hasFinal = readdirSync('backups').some((name) => name.includes('final'));
+        await sleep(100);
+        console.log('closes', hasFinal);
+      });
+      const draining = new Promise((resolve) => node.onShutdown(resolve));
+      mails.work(async () => {
+        console.log('begins');
+        await draining.then(() => sleep(500));
+        console.log('ends');
+      });
+      await node.start();
+      await mails.add('a');`;
+    for (const HOLDFAST_DISCOVER of ['local', ...(await freeAddresses(1))]) {
+      const server = project(t).start(source, { HOLDFAST_DISCOVER, HOLDFAST_BACKUPS: 'backups' });
+      await server.prints('begins');
+      assert.deepEqual(await server.kill('SIGTERM'), [1, null]);
+      assert.equal(server.seen.out, 'begins\nends\ncloses true\n');
+      assert.match(server.seen.err, /afterShutdown: a broken pool/);
+    }
+  });
+});
+
 describe('deploys of a service', { concurrency: 2 }, () => {
   test('[SERVICE-11] production can roll a new version back', async (t) => {
     const { run } = project(t);
@@ -144,6 +227,8 @@ describe('deploys of a service', { concurrency: 2 }, () => {
     const file = readdirSync(join(cwd, 'backups')).find((name) => name.includes('final'));
     const strict = { HOLDFAST_DATA: 'new', HOLDFAST_CREATE: 'false' };
     assert.match(await run(`${counts} node.stop();`, strict), /allows no new store/);
+    const unmounted = { ...strict, HOLDFAST_BACKUPS: 'backups' };
+    assert.match(await run(`${counts} node.stop();`, unmounted), /allows no new store/);
     const restores = { HOLDFAST_DATA: 'new', HOLDFAST_RESTORE: `backups/${file}` };
     assert.equal(await run(counts, restores), '2');
     assert.equal(await run(counts, { ...strict, ...restores }), '3');

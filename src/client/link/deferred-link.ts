@@ -51,6 +51,10 @@ export class DeferredLink implements Link {
     return this.#link?.localAddress;
   }
 
+  get renewOffline(): Link['renewOffline'] {
+    return this.#link?.renewOffline;
+  }
+
   onArrival(check: () => void): void {
     this.#subscribe((link) => link.onArrival(check));
   }

@@ -130,6 +130,11 @@ export interface Link {
    * before any call is sent to that cluster. Absent if the link never follows a restore.
    */
   onRestore?(listener: () => void): void;
+  /**
+   * Renews sessions from now on without their node, if that is known to stand still. Returns
+   * whether it did. Only the processes of one machine can.
+   */
+  readonly renewOffline?: ((sessions: readonly number[], ttlMs: number) => boolean) | undefined;
   /** Rejects all calls in progress. */
   close(): void;
 }

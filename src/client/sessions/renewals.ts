@@ -98,13 +98,27 @@ export class RenewalRequest {
     for (const session of sessions) session.renewing(this);
     const deadlineMs = sessions.reduce((last, one) => Math.max(last, one.deadlineMs), 0);
     const ids = sessions.map(({ id }) => id);
+    const [{ link, environment }, { ttlMs }] = [calls, sessions[0]!];
+    let offlineAtMs: number | undefined;
+    const cancel =
+      link.renewOffline &&
+      environment.setTimer((deadlineMs - environment.now()) / 2, () => {
+        const nowMs = environment.now();
+        if (link.renewOffline?.(ids, ttlMs) !== true) return;
+        offlineAtMs = nowMs;
+        this.#controller.abort();
+      });
     try {
       const deadline = { deadlineMs, signal: this.#controller.signal };
       const { areOpen, sentAtMs } = await renewLeases(calls, ids, deadline);
       sessions.forEach((session, i) => session.renewed(areOpen[i] === true, sentAtMs));
     } catch {
-      for (const session of sessions) session.notRenewed();
+      for (const session of sessions) {
+        if (offlineAtMs === undefined) session.notRenewed();
+        else session.renewed(true, offlineAtMs);
+      }
     }
+    cancel?.();
   }
 }
 

@@ -85,6 +85,8 @@ export interface HoldfastService extends AsyncDisposable {
    * `EmbeddedNode.onShutdown`.
    */
   onShutdown(drain: Drain): void;
+  /** Adds a function that closes a database or the like: see `EmbeddedNode.afterShutdown`. */
+  afterShutdown(cleanup: () => unknown): void;
   status(): ServiceStatus;
   /** Returns the metrics of the node in this process; none while only others run one. */
   metrics(): readonly Metric[];

@@ -30,7 +30,7 @@ export class HolderLock {
   async take(): Promise<StoreLock | undefined> {
     const [data, folder] = [this.#data, holderFolder(this.#data)];
     makeDirectory(folder);
-    const heartbeatAt = statSync(this.#file('lock'), { throwIfNoEntry: false })?.mtimeMs;
+    const heartbeatAt = this.#heartbeatAt();
     const lock = await lockDirectory(folder).catch((error: HoldfastError) => {
       if (error.code !== 'data-in-use') throw error;
     });
@@ -61,6 +61,15 @@ export class HolderLock {
         return lock.release();
       },
     };
+  }
+
+  /** Whether the holder has missed two heartbeats, so that its node does not run either. */
+  get isFrozen(): boolean {
+    return dateNow() - (this.#heartbeatAt() ?? Infinity) > HEARTBEAT_MARGIN_MS / 2;
+  }
+
+  #heartbeatAt(): number | undefined {
+    return statSync(this.#file('lock'), { throwIfNoEntry: false })?.mtimeMs;
   }
 
   /**

@@ -23,6 +23,7 @@ import type { Backend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
 import { backgroundEnvironment } from './lifetime.ts';
 import { openWithBackups, seedIfEmpty } from './local-backups.ts';
+import { notedRenewals, noteRenewal } from './renewal-notes.ts';
 import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
 import { isTest, signOfProduction } from './variables.ts';
 
@@ -54,6 +55,7 @@ export function asLocal(
     maxInFlight: client.registry.maxInFlight,
     log: log.write,
     lock: () => lock.take(),
+    renewOffline: (sessions, ttlMs) => lock.isFrozen && noteRenewal(path, sessions, ttlMs),
     holder: () => readHolder(path),
     lacks: (status) => lacks(resolved, status),
     dial: ({ address, clusterId }, events) =>
@@ -67,10 +69,11 @@ export function asLocal(
       lock.endDowntime();
       const delay = isRestored ? 'always' : 'once-used';
       const delaysMachines = signOfProduction(process.env) === undefined ? undefined : delay;
-      const parts = { backups, log, hooks: { downtime, environment, delaysMachines } } as const;
+      const offlineRenewals = () => notedRenewals(path);
+      const hooks = { downtime, offlineRenewals, environment, delaysMachines } as const;
       const { node, server } = await startWithParts(
         { ...setup, signal, isBackground: true },
-        parts,
+        { backups, log, hooks },
       );
       const { leases } = server.registry.leaderSide;
       lock.sessionsLeft = () => leases.lastLeft;
@@ -98,7 +101,7 @@ export function asLocal(
 }
 
 function setupOf(name: string, options: ServiceOptions) {
-  // A test must not see the jobs of the development server.
+  // Test runners may load the development server's variables, but must not see its jobs.
   const folder = isTest(process.env) ? `${name}.test` : name;
   const path =
     options.data === undefined ? join(projectData(process.argv[1]), folder) : resolve(options.data);

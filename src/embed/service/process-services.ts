@@ -3,13 +3,14 @@ import { isMainThread } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { printToStderr, systemTimers } from '../../system/index.ts';
-import { addDrain, type Drain } from '../shutdown/drains.ts';
+import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
 import type { HoldfastService, ServiceOptions } from './api.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
+import { reloadWatcher } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
 import { isBuild, isTest, withVariables } from './variables.ts';
 
@@ -18,6 +19,7 @@ interface Entry {
   readonly service: HoldfastService;
   readonly options: ServiceOptions;
   readonly log: Pick<NodeLogger, 'write'>;
+  readonly onCall: (file: string) => void;
 }
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
@@ -35,7 +37,11 @@ function entries(): Map<string, Entry> {
 }
 
 /** Implements `Holdfast.service`. Without options, it takes those of the first call. */
-export function serviceNamed(name: string, options: ServiceOptions | undefined): HoldfastService {
+export function serviceNamed(
+  name: string,
+  options: ServiceOptions | undefined,
+  caller: () => string,
+): HoldfastService {
   if (typeof name !== 'string' || !NAME.test(name)) {
     const rule = `a name like 'shop': 1 to 64 letters or digits, with "-", "_" or "." between`;
     throw new HoldfastError('invalid-argument', `Holdfast.service takes ${rule}`);
@@ -45,6 +51,7 @@ export function serviceNamed(name: string, options: ServiceOptions | undefined):
   const entry = isCurrent ? known : newEntry(name, options ?? known?.options ?? {});
   entries().set(name, entry);
   if (options !== undefined) warnOfChanges(entry, options);
+  if (process.env['NODE_ENV'] === 'development') entry.onCall(caller());
   return entry.service;
 }
 
@@ -56,7 +63,8 @@ function newEntry(name: string, options: ServiceOptions): Entry {
     processHost(name, options, log, () => service),
   );
   if (!isTest(process.env) && !isBuild(process.env)) warnIfNotStarted(service, log);
-  return { service, options, log };
+  const onCall = reloadWatcher(service.jobs.worker, (text) => log.write('warn', text));
+  return { service, options, log, onCall };
 }
 
 function processHost(
@@ -67,7 +75,7 @@ function processHost(
 ): ServiceHost {
   // Only the main thread gets signals, and builds and test runners import modules in Workers.
   const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
-  const drains: Drain[] = [];
+  const drains: [ShutdownHook, Drain][] = [];
   const besideListeners = (forMs: number): Promise<void> =>
     service().registry.lockFunctionsEnd(forMs);
   const isScript = (): boolean => !service().isServer;
@@ -96,12 +104,12 @@ function processHost(
         new Participant({ ...shutdown, besideListeners, isScript }, stop, log),
         start,
       );
-      for (const drain of drains.splice(0)) addDrain(started, drain);
+      for (const added of drains.splice(0)) addDrain(started, ...added);
       return started;
     },
-    addDrain(drain) {
-      if (started === undefined) drains.push(drain);
-      else addDrain(started, drain);
+    addDrain(...added) {
+      if (started === undefined) drains.push(added);
+      else addDrain(started, ...added);
     },
   };
 }

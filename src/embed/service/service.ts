@@ -18,7 +18,7 @@ import { LocalMachines, type LocalDefinition } from '../local-machines.ts';
 import { NodeStop } from '../node-stop.ts';
 import type { StopOptions } from '../registry-node.ts';
 import { handOverMs } from '../replica/options.ts';
-import { checkDrain, type Drain } from '../shutdown/drains.ts';
+import { checkDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import type { StartedNode } from '../shutdown/participant.ts';
 import type { HoldfastService, ServiceOptions, ServiceStatus } from './api.ts';
 import type { Backend, NodeView, OpenBackend } from './backend.ts';
@@ -37,7 +37,7 @@ export interface ServiceHost {
   ) => Promise<unknown>;
   /** Sets whether the service keeps its process from exiting: see `lifetime.ts`. */
   readonly keepAlive?: (how: 'always' | 'while-used' | 'no') => void;
-  readonly addDrain?: (drain: Drain) => void;
+  readonly addDrain?: (hook: ShutdownHook, drain: Drain) => void;
 }
 
 interface Started {
@@ -256,7 +256,12 @@ export class Service implements HoldfastService {
 
   onShutdown(drain: Drain): void {
     checkDrain('the argument of onShutdown', drain);
-    this.#host.addDrain?.(drain);
+    this.#host.addDrain?.('onShutdown', drain);
+  }
+
+  afterShutdown(cleanup: () => unknown): void {
+    checkDrain('the argument of afterShutdown', cleanup);
+    this.#host.addDrain?.('afterShutdown', cleanup);
   }
 
   status(): ServiceStatus {

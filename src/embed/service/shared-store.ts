@@ -6,7 +6,7 @@
 import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf, supports } from '../../base/index.ts';
 import { WrongProgramError, type LogLevel } from '../../base/index.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
-import { rejectionCode, statusIn, type EndpointEvents } from '../../client/link/link.ts';
+import { rejectionCode, statusIn, type EndpointEvents, type Link } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
 import type { Channel, StatusReport } from '../../protocol/index.ts';
@@ -39,6 +39,7 @@ export interface SharedStoreHost {
   readonly lock: () => Promise<StoreLock | undefined>;
   /** Resolves when the node takes calls. */
   readonly startNode: (signal: AbortSignal) => Promise<StoreNode>;
+  readonly renewOffline?: Link['renewOffline'];
   readonly holder: () => Holder | undefined;
   /** Connects to the holder, if the node at its address belongs to its cluster. */
   readonly dial: (holder: Holder, events: EndpointEvents) => Channel;
@@ -104,7 +105,7 @@ class SharedStore implements OpenBackend {
     this.#host = host;
     this.#events = events;
     this.failed = new Promise((resolve) => (this.#onFailed = resolve));
-    this.link = new RetryingLink({
+    const link = new RetryingLink({
       endpoints: [host.path],
       open: this.open,
       environment: host.environment,
@@ -114,6 +115,7 @@ class SharedStore implements OpenBackend {
       silenceMs: SILENCE_MS,
       redial: REDIAL,
     });
+    this.link = Object.assign(link, { renewOffline: host.renewOffline });
   }
 
   readonly open = (_address: string, events: EndpointEvents): Channel => {
@@ -246,7 +248,7 @@ class SharedStore implements OpenBackend {
       ? `process ${holder.pid} on ${holder.host} holds ${this.#host.path}, and does not respond`
       : `another process is still opening ${this.#host.path}`;
     const causes = 'Is it blocked, or paused at a breakpoint? Containers need replicas';
-    this.#host.log('warn', `${fact}, so calls wait, and locks end at their TTL. ${causes}`);
+    this.#host.log('warn', `${fact}, so calls wait. ${causes}`);
   }
 
   #fail(why: HoldfastError): void {

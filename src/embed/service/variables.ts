@@ -1,5 +1,7 @@
 /** Reads from the environment variables what a service's options leave open. */
-import { relative } from 'node:path';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join, relative } from 'node:path';
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
 import { parseAddresses, parseDiscover } from '../../base/index.ts';
 import { parseSwitch } from '../../protocol/index.ts';
@@ -79,7 +81,10 @@ export function withVariables(given: ServiceOptions, variables: Variables): Serv
   }
   if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
   if (given.tls === undefined) options['secret'] ??= secretFromVariables(variables);
-  if (!('endpoints' in options || 'discover' in options)) checkDevelopment(variables);
+  if (!('endpoints' in options || 'discover' in options)) {
+    checkDevelopment(variables);
+    if (isTest(variables) && !('store' in options)) options['data'] ??= temporaryFolder();
+  }
   return { discover: 'local', insecure: false, ...options };
 }
 
@@ -87,6 +92,7 @@ export function withVariables(given: ServiceOptions, variables: Variables): Serv
 export function signOfProduction(variables: Variables): string | undefined {
   const [variable, platform] = Object.entries(PLATFORMS).find(([one]) => variables[one]) ?? [];
   if (variable !== undefined) return `on ${platform} (${variable} is set)`;
+  if (!variables['NODE_ENV'] && isBuiltSvelteKit()) return 'from a build of SvelteKit';
   return variables['NODE_ENV']?.trim() === 'production' ? 'with NODE_ENV=production' : undefined;
 }
 
@@ -99,6 +105,30 @@ export function isBuild(variables: Variables): boolean {
 export function isTest(variables: Variables): boolean {
   const isTestFile = /(\b|_)(test|spec)s?\b/.test(relative('.', process.argv[1] ?? '.'));
   return variables['NODE_ENV'] === 'test' || (!!variables['NODE_TEST_CONTEXT'] && isTestFile);
+}
+
+let temporaryRoot: string | undefined;
+
+/** Returns a new folder that is deleted at the exit, so that each test file begins empty. */
+function temporaryFolder(): string {
+  if (temporaryRoot === undefined) {
+    const root = (temporaryRoot = mkdtempSync(join(tmpdir(), 'holdfast-test-')));
+    process.once('exit', () => {
+      try {
+        rmSync(root, { recursive: true });
+      } catch {
+        // Windows keeps the files of a store that is still open.
+      }
+    });
+  }
+  return mkdtempSync(join(temporaryRoot, 'data-'));
+}
+
+/** The server that SvelteKit's adapter builds sets no NODE_ENV. */
+function isBuiltSvelteKit(): boolean {
+  const main = process.argv[1] ?? '.';
+  const folder = basename(main) === 'index.js' ? join(main, '..') : main;
+  return ['handler.js', 'client/_app'].every((name) => existsSync(join(folder, name)));
 }
 
 function checkDevelopment(variables: Variables): void {

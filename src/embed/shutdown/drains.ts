@@ -9,15 +9,20 @@ import { HoldfastError } from '../../base/index.ts';
  */
 export type Drain = () => unknown;
 
-const drainsOfNodes = new WeakMap<object, Drains>();
+export type ShutdownHook = 'onShutdown' | 'afterShutdown';
 
-/** Implements `node.onShutdown`. */
-export function addDrain(node: object, drain: Drain): void {
-  checkDrain('the argument of onShutdown', drain);
-  const drains = drainsOfNodes.get(node);
+const drainsOfNodes = {
+  onShutdown: new WeakMap<object, Drains>(),
+  afterShutdown: new WeakMap<object, Drains>(),
+};
+
+/** Implements `node.onShutdown` and `node.afterShutdown`. */
+export function addDrain(node: object, hook: ShutdownHook, drain: Drain): void {
+  checkDrain(`the argument of ${hook}`, drain);
+  const drains = drainsOfNodes[hook].get(node);
   if (drains !== undefined) return drains.add(drain);
   const rule = 'this node does not handle signals. Give Holdfast.start the option shutdown: true';
-  throw new HoldfastError('invalid-argument', `onShutdown: ${rule}`);
+  throw new HoldfastError('invalid-argument', `${hook}: ${rule}`);
 }
 
 /** @throws HoldfastError `invalid-argument` */
@@ -26,16 +31,16 @@ export function checkDrain(what: string, drain: Drain): void {
   throw new HoldfastError('invalid-argument', `${what} must be a function, like () => app.close()`);
 }
 
-/** The drains of one node. They run side by side, so that one that hangs holds no other up. */
+/** The functions of one hook. They run side by side, so one that hangs holds no other up. */
 export class Drains {
   readonly #onError: (error: unknown) => void;
   readonly #waiting: Drain[] = [];
   /** Undefined until the shutdown begins. */
   #running: Promise<void>[] | undefined;
 
-  constructor(node: object, onError: (error: unknown) => void) {
+  constructor(node: object, hook: ShutdownHook, onError: (error: unknown) => void) {
     this.#onError = onError;
-    drainsOfNodes.set(node, this);
+    drainsOfNodes[hook].set(node, this);
   }
 
   /** A drain that is added during the shutdown is called at once. */

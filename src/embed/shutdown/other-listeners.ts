@@ -20,8 +20,8 @@ function isDevelopment(): boolean {
 /** Returns what the user can do about a listener that exits. */
 function exitRemedy(): string {
   const remedy =
-    'Move your cleanup into node.onShutdown(), after `await node.jobs.stop()`, and leave the ' +
-    'exit to Holdfast';
+    'Close your server in node.onShutdown() and your databases in node.afterShutdown(), and ' +
+    'leave the exit to Holdfast';
   if (process.env['NEXT_RUNTIME'] === undefined) return remedy;
   return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;
 }

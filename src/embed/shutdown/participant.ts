@@ -22,6 +22,7 @@ export class Participant {
   #node: StartedNode | undefined;
   #stopper: NodeStop | undefined;
   #drains: Drains | undefined;
+  #cleanups: Drains | undefined;
 
   constructor(settings: ShutdownSettings, stopSettings: StopSettings, log: NodeLogger) {
     this.settings = settings;
@@ -48,10 +49,14 @@ export class Participant {
   #started(node: StartedNode): void {
     this.#node = node;
     this.#stopper = node.stopper;
-    this.#drains = new Drains(node, (error) => {
+    this.#drains = new Drains(node, 'onShutdown', (error) => {
       this.hasFailed = true;
       const next = 'The shutdown continues. Fix the drain function that threw';
       this.log.write('error', `the service has failed to drain: ${messageOf(error)}. ${next}`);
+    });
+    this.#cleanups = new Drains(node, 'afterShutdown', (error) => {
+      this.hasFailed = true;
+      this.log.write('error', `afterShutdown: ${messageOf(error)}. Fix the function that threw`);
     });
     if (this.settings.drain !== undefined) this.#drains.add(this.settings.drain);
     void node.stopped.then(() => (this.#node = undefined));
@@ -85,5 +90,9 @@ export class Participant {
     await this.#starting;
     const node = this.#node;
     await Promise.all([node?.stop(), node?.stopped]);
+  }
+
+  async cleanUp(): Promise<void> {
+    await this.#cleanups?.run();
   }
 }

@@ -160,6 +160,7 @@ async function shutDown(request: Request, all: readonly Participant[]): Promise<
     : [];
   await Promise.all([...all.map((one) => one.drain(drainMs)), ...beside]);
   await Promise.all(all.map((one) => one.stop()));
+  await Promise.all(all.map((one) => one.cleanUp()));
   // Lets the program's own reactions to `node.stopped` run.
   await new Promise((resolve) => setImmediate(resolve));
   clearTimeout(limit);

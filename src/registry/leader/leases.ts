@@ -64,6 +64,8 @@ interface Lease {
 export class SessionLeases {
   /** Shortens the leases of the next election. */
   downtime: Downtime | undefined;
+  /** Reads the ms that sessions have left by renewals that did not pass through this node. */
+  offlineRenewals: (() => (session: SessionId) => number) | undefined;
   #former: readonly Lease[] = [];
   #deposedAt = 0;
   /** Returns the current state, which a snapshot restore replaces. */
@@ -227,6 +229,7 @@ export class SessionLeases {
   #overdue(time: number): SessionId[] {
     const { sessions } = this.#state().store;
     const overdue: SessionId[] = [];
+    let leftMs: ((session: SessionId) => number) | undefined;
     while (overdue.length < MAX_EXPIRY_BATCH) {
       const lease = this.#queue.first;
       if (lease === undefined || lease.queuedAt > time) break;
@@ -235,6 +238,8 @@ export class SessionLeases {
         this.#leases.delete(lease.session);
         continue;
       }
+      if (lease.deadline <= time && (leftMs ??= this.offlineRenewals?.()))
+        lease.deadline = time + leftMs(lease.session);
       lease.expiring ||= lease.deadline <= time;
       if (lease.expiring) overdue.push(lease.session);
       lease.queuedAt = lease.expiring ? time + PROPOSE_AGAIN_MS : lease.deadline;

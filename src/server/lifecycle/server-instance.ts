@@ -58,6 +58,8 @@ export interface ServerHooks {
    * ms that sessions had left before, as far as they are known.
    */
   readonly downtime?: Downtime;
+  /** See `SessionLeases.offlineRenewals`. */
+  readonly offlineRenewals?: () => (session: number) => number;
   readonly delaysMachines?: NodeOptions['delaysMachines'];
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
@@ -242,5 +244,6 @@ function registryOf({ resolved, environment, hooks }: InstanceOptions): {
   const jobs = new JobsMachine();
   const registry = new RegistryStateMachine({ limits: resolved.limits, machines, jobs, observer });
   registry.leaderSide.leases.downtime = hooks.downtime;
+  registry.leaderSide.leases.offlineRenewals = hooks.offlineRenewals;
   return { registry, activity: observer };
 }
