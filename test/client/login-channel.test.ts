@@ -71,16 +71,6 @@ test('[SRV-77] a client goes on without a login where there are no users yet', a
   assert.deepEqual(connection.types, ['login', 'status', 'login']);
 });
 
-test('[SRV-77] a client without a login tries again, once, if a request demands one', async () => {
-  const connection = new Connection();
-  await connection.respond('wrong-version');
-  connection.channel.send({ type: 'status', id: 1 });
-  for (const code of ['not-logged-in', 'wrong-version', 'not-logged-in'] as const)
-    await connection.respond(code);
-  assert.deepEqual(connection.types, ['login', 'status', 'login', 'status']);
-  assert.deepEqual(connection.events, ['opened a', 'leader 0', 'error 1']);
-});
-
 test('[SRV-71] a client leaves a node that cannot prove to know its user', async () => {
   const connection = new Connection();
   await connection.respond({ type: 'challenge', nonce: randomBytes(16), hash: undefined });

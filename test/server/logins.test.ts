@@ -225,14 +225,18 @@ test('[SRV-77] a cluster without users says so, and its clients go on', async ()
   assert.equal(await client.read('a'), 'ok');
 });
 
-test('[SRV-77] a node catches up before it says again that there are no users', async () => {
-  const service = new TestService();
-  const client = new TestClient(service);
-  const step = { type: 'begin', method: 'password', name: 'ann', nonce: randomBytes(16) };
-  for (const barriers of [[], ['linearizable']]) {
-    assert.equal((await client.ask({ type: 'login', step })).type, 'error');
-    assert.deepEqual(service.node.barriers, barriers);
+test('[SRV-75] a client that met a node without a cluster keeps its credential', async (t) => {
+  const { service } = withAnn();
+  const blank = { ...service.node.status(), clusterId: '' };
+  const { mock } = t.mock.method(service.node, 'status', () => blank);
+  const early = new TestClient(service);
+  mock.restore();
+  const codes = [];
+  for (const client of [early, new TestClient(service)]) {
+    const response = await (await client.begin('password', 'ann')).prove(WRONG);
+    codes.push(response.type === 'error' && response.code);
   }
+  assert.deepEqual(codes, ['connection-lost', 'not-logged-in']);
 });
 
 test('[SRV-79] only a node may act for another login, and then has no more rights', async () => {

@@ -49,7 +49,7 @@ interface Sent {
  * Requests are queued during the login, and a rejected request is resent afterwards.
  *
  *     opening ──> loggingIn ──> ready ──not-logged-in──> loggingIn
- *                     └──> guest: the node knows of no users yet. It ends as `ready` does.
+ *                     └──> guest: the node does not support users yet
  */
 class LoginChannel implements Channel, EndpointEvents {
   readonly #events: EndpointEvents;
@@ -137,9 +137,9 @@ class LoginChannel implements Channel, EndpointEvents {
     const sent = this.#sent.get(response.id);
     if (finishes(response)) this.#sent.delete(response.id);
     const hasEnded = response.type === 'error' && response.code === 'not-logged-in';
-    if (hasEnded && sent?.isAgain === false) {
+    if (hasEnded && sent?.isAgain === false && this.#state !== 'guest') {
       this.#rejected.push(sent.request);
-      if (this.#state === 'ready' || this.#state === 'guest') this.#begin();
+      if (this.#state === 'ready') this.#begin();
       return;
     }
     const hasUsers = response.type === 'leader' && supports(response.level ?? 0, 'authorization');

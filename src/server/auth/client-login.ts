@@ -43,6 +43,8 @@ const NO_PROOF = new Uint8Array(0);
 export class ClientLogin {
   readonly #logins: Logins;
   readonly #client: LoginPeer;
+  /** Whether the welcome named the cluster. Without its id, the client can make no valid proof. */
+  readonly #knowsCluster: boolean;
   /** The id of the login that the client has proven, or that the constructor was given. */
   #proven: number | undefined;
   #challenge: Challenge | undefined = undefined;
@@ -50,11 +52,6 @@ export class ClientLogin {
   #authorizedBy: Rights | undefined = undefined;
   #id = GUEST;
   #hasEnded = false;
-  /**
-   * Whether the client was sent on without a login. If it tries again, the leader has demanded
-   * one, so this node lags behind.
-   */
-  #foundNoUsers = false;
 
   /**
    * @param given the id of a login that needs no proof; undefined to use the client's certificate
@@ -62,6 +59,7 @@ export class ClientLogin {
   constructor(logins: Logins, client: LoginPeer, given: number | undefined) {
     this.#logins = logins;
     this.#client = client;
+    this.#knowsCluster = logins.hasCluster;
     this.#proven = given;
   }
 
@@ -120,14 +118,12 @@ export class ClientLogin {
       });
     };
     const { level } = this.#logins.registry;
-    if (this.#logins.awaitsUsers || (this.#foundNoUsers && !supports(level, 'authorization'))) {
-      this.#foundNoUsers = false;
+    if (this.#logins.awaitsUsers) {
       this.#logins.catchUp((error) => {
         if (error === undefined) this.take(step, done);
         else result(error);
       });
     } else if (!supports(level, 'authorization')) {
-      this.#foundNoUsers = true;
       const needed = levelFor('authorization');
       const rule = `users need cluster level ${needed}, but the cluster is at level ${level}`;
       result(new HoldfastError('wrong-version', `${rule}: upgrade all members`));
@@ -205,6 +201,10 @@ export class ClientLogin {
     if (accepted !== undefined) {
       result(accepted);
       return;
+    }
+    if (!this.#knowsCluster) {
+      const text = 'this node has only just joined its cluster: connect again';
+      return result(new HoldfastError('connection-lost', text));
     }
     const { begin, login } = challenge;
     const reject = (error = rejectionOf(begin)): void => {

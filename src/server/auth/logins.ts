@@ -47,6 +47,7 @@ export class Logins {
    */
   readonly #warned = new Set<number>();
   #hasCaughtUp = false;
+  #hasCluster = false;
 
   constructor(options: LoginsOptions) {
     this.#options = options;
@@ -75,6 +76,11 @@ export class Logins {
 
   get clusterId(): string {
     return this.#options.node.status().clusterId;
+  }
+
+  /** False while a node on an empty store does not know its cluster. */
+  get hasCluster(): boolean {
+    return (this.#hasCluster ||= this.clusterId !== '');
   }
 
   /** The wall-clock time, in ms since 1970. */
