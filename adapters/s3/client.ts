@@ -15,12 +15,10 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   [/Redirect|Region|Location|HeaderMalformed/, "the region is wrong: set the bucket's AWS_REGION"],
 ];
 
-/** Bundlers do not follow this form of `require`, so a program without the client still builds. */
-export function loadSdk(name = '@aws-sdk/client-s3'): Sdk {
+/** Bundlers do not follow this import, so a program without the client still builds. */
+export async function loadSdk(name = '@aws-sdk/client-s3'): Promise<Sdk> {
   try {
-    // A bundle in CommonJS has no URL.
-    const from = import.meta.url || `${process.cwd()}/`;
-    return process.getBuiltinModule('node:module').createRequire(from)(name);
+    return await import(/* webpackIgnore: true */ /* @vite-ignore */ name);
   } catch (cause) {
     const reason: string = Object(cause).code ?? messageOf(cause);
     const text =

@@ -43,7 +43,7 @@ export function checkBackupOptions({ backups, backupInterval = '1m' }: AutoBacku
 
 /** Opens the storage at an address, without a request. */
 export async function storageAt(address: string): Promise<BackupStorage> {
-  if (address.startsWith('s3://')) return new S3Storage(loadSdk(), address);
+  if (address.startsWith('s3://')) return new S3Storage(await loadSdk(), address);
   checkPath('backups', address);
   return new DirectoryStorage(address);
 }

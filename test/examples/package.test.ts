@@ -76,6 +76,17 @@ test('every import of a packed module is packed too, or a dependency', () => {
   assert.ok(imports > 500, `${imports} imports seen`);
 });
 
+test('the library has no import.meta, which Jest cannot turn into CommonJS', () => {
+  const reached = new Set(['dist/src/with-gateways.js']);
+  for (const path of reached) {
+    const code = readFileSync(path, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
+    assert.ok(!code.replaceAll(/"[^"\n]*"/g, '').includes('import.meta'), path);
+    for (const [, fixed] of code.matchAll(IMPORT))
+      if (fixed?.startsWith('.')) reached.add(join(path, '..', fixed));
+  }
+  assert.ok(reached.has('dist/adapters/s3/client.js'));
+});
+
 test('only files that users need are packed, and only drivers they use must be installed', () => {
   const foreign = [...packed].filter(
     (path) =>

@@ -45,8 +45,8 @@ async function mock(t: TestContext, ...replies: Reply[]) {
   return { requests, storage: s3Storage('s3://bucket/shop/') };
 }
 
-test('[AUTO-10] a missing client names the command that installs it', () => {
-  assert.throws(() => loadSdk('./absent.js'), { code: 'wrong-driver', message: /npm install/ });
+test('[AUTO-10] a missing client names the command that installs it', async () => {
+  await assert.rejects(loadSdk('./absent.js'), { code: 'wrong-driver', message: /npm install/ });
 });
 
 test('[AUTO-11] create retries 409, 500 and 503, and only 412 means that it exists', async (t) => {
@@ -61,7 +61,7 @@ test('[AUTO-11] create retries 409, 500 and 503, and only 412 means that it exis
     assert.equal(headers['if-none-match'], '*');
     assert.doesNotMatch(Object.keys(headers).join(), /checksum/);
   }
-  assert.equal(defaultClient(loadSdk()).config.forcePathStyle, true);
+  assert.equal(defaultClient(await loadSdk()).config.forcePathStyle, true);
 });
 
 test('[AUTO-11] a list has the direct children on all pages, or fails', async (t) => {
