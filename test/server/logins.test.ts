@@ -237,6 +237,9 @@ test('[SRV-75] a client that met a node without a cluster keeps its credential',
     codes.push(response.type === 'error' && response.code);
   }
   assert.deepEqual(codes, ['connection-lost', 'not-logged-in']);
+  // Its proofs count towards the throttle, so the response to the fifth waits.
+  for (const _ of [3, 4]) await (await early.begin('password', 'ann')).prove(WRONG);
+  assert.equal(await early.ask((await early.begin('password', 'ann')).proof(WRONG)), undefined);
 });
 
 test('[SRV-79] only a node may act for another login, and then has no more rights', async () => {

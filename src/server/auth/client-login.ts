@@ -202,15 +202,15 @@ export class ClientLogin {
       result(accepted);
       return;
     }
-    if (!this.#knowsCluster) {
-      const text = 'this node has only just joined its cluster: connect again';
-      return result(new HoldfastError('connection-lost', text));
-    }
     const { begin, login } = challenge;
     const reject = (error = rejectionOf(begin)): void => {
       this.#logins.rejected(begin, error, this.#client, this.#client.describe());
       result(error);
     };
+    if (!this.#knowsCluster) {
+      const text = 'this node has only just joined its cluster: connect again';
+      return reject(new HoldfastError('connection-lost', text));
+    }
     if (isExpiredToken(this.#logins, begin)) return reject();
     this.#logins.catchUp((error) => {
       if (error !== undefined) reject(error);
