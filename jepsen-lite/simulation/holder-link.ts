@@ -10,6 +10,7 @@ import {
   decodeCommand,
   decodeQueryResponse,
   decodeResult,
+  openedIn,
 } from '../../src/registry/schema/index.ts';
 import type { QueueEntryRef } from '../../src/registry/schema/index.ts';
 
@@ -87,5 +88,5 @@ function grantIn(
   const name = command.type === 'lock' ? command.name : command.key;
   if (result.type === 'key') return result.view.lock && { name, ...result.view.lock };
   if (result.type !== 'lock' || !result.held) return undefined;
-  return { name, session: header.session, token: result.token };
+  return { name, session: openedIn(payload) ?? header.session, token: result.token };
 }

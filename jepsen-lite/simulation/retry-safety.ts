@@ -8,6 +8,7 @@ import {
   decodeCommand,
   decodeResult,
   encodeCommand,
+  openedIn,
   splitResults,
   type RegistryResult,
 } from '../../src/registry/schema/index.ts';
@@ -70,9 +71,16 @@ function contentOf({ header, command, bytes }: SentPart): Uint8Array {
   return header.after === undefined ? bytes : encodeCommand(BARE_HEADER, command).slice();
 }
 
+/** Only summaries are compared: the cluster's level decides how much of a result is encoded. */
+function summaryOf(result: RegistryResult): string {
+  return result.type === 'error' ? result.code : `${result.type} at revision ${result.revision}`;
+}
+
 export class RetrySafety {
   readonly #violations: Violations;
   readonly #sessions = new Map<number, SessionRecord>();
+  /** The results of opening commands, with their sessions, by ticket id. */
+  readonly #openings = new Map<string, string>();
 
   constructor(violations: Violations) {
     this.#violations = violations;
@@ -108,7 +116,10 @@ export class RetrySafety {
   responded(parts: readonly SentPart[], response: Response): void {
     if (response.type !== 'ok') return;
     resultsOf(parts, response.payload).forEach((result, at) => {
-      if (parts[at]!.header.sequence > 0 && result !== undefined) this.#check(parts[at]!, result);
+      const part = parts[at]!;
+      if (result === undefined) return;
+      if (part.header.sequence > 0) this.#check(part, result);
+      else if (part.header.opening) this.#checkOpening(part, openedIn(response.payload), result);
     });
   }
 
@@ -117,12 +128,27 @@ export class RetrySafety {
    * have no effect.
    */
   isDone({ header }: SentPart): boolean {
+    if (header.opening) return this.#openings.has(header.opening.ticket.id);
     return this.#sessions.get(header.session)?.commands.get(header.sequence)?.result !== undefined;
   }
 
   /** Whether the client has sent a command in this session. */
   hasUsed(session: number): boolean {
     return this.#sessions.has(session);
+  }
+
+  /** Checks that all attempts with one ticket are executed in one session, with one result. */
+  #checkOpening(part: SentPart, session: number | undefined, result: RegistryResult): void {
+    if (session === undefined || (result.type === 'error' && NOT_KEPT.has(result.code))) return;
+    if (!this.#sessions.has(session))
+      this.#sessions.set(session, { acknowledged: 0, commands: new Map() });
+    const { id } = part.header.opening!.ticket;
+    const text = `${summaryOf(result)} in session ${session}`;
+    const first = this.#openings.get(id) ?? text;
+    this.#openings.set(id, first);
+    if (first === text) return;
+    const what = `an opening ${part.command.type} returned ${first}, and then ${text}`;
+    this.#violations.report('exactly-once', what);
   }
 
   #check(part: SentPart, result: RegistryResult): void {
@@ -135,9 +161,7 @@ export class RetrySafety {
         this.#report(part, 'was rejected as acknowledged, which it was not');
       return;
     }
-    // Compare only a summary: the cluster's level decides how much of a result is encoded.
-    const text =
-      result.type === 'error' ? result.code : `${result.type} at revision ${result.revision}`;
+    const text = summaryOf(result);
     const command = session.commands.get(header.sequence)!;
     command.result ??= text;
     if (command.result !== text) this.#report(part, `returned ${command.result}, and then ${text}`);

@@ -132,6 +132,8 @@ const FEATURES = {
   jobHandles: 6,
   /** Queues keep finished jobs and the stacks of dead letters, and both expire. */
   jobRetention: 6,
+  /** The first command of a session can open it. */
+  openingCommands: 6,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -432,6 +432,8 @@ export interface LeaderNotice {
   readonly level?: number | undefined;
   /** The addresses of the voters; absent while none are known, and from releases before 0.4.0. */
   readonly members?: readonly string[] | undefined;
+  /** See `ClientWelcome.revision`. Over the network, only the welcome carries it. */
+  readonly revision?: number | undefined;
 }
 
 /**

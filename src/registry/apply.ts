@@ -44,6 +44,7 @@ import { transact } from './commands/transactions.ts';
 import type { CommandHeader, RegistryCommand, RegistryResult } from './schema/types.ts';
 import { checkOrder } from './write-order.ts';
 import { NO_SESSION } from './schema/basics.ts';
+import { sessionToActIn } from './opening.ts';
 
 /**
  * How many compacted changes one cleanup frees while it is far behind (`hasMuchGarbage`). One
@@ -121,6 +122,7 @@ function admit(
     keepsResult: header.sequence !== 0,
   };
   state.store.actor = header.session === NO_SESSION ? userActing(rights, login) : header.session;
+  if (header.opening !== undefined) return admitOpening(context, decoded);
   if (session === undefined || header.sequence === 0) {
     return checkOrder(state, header) ?? permitted(context, decoded, isChecked);
   }
@@ -147,6 +149,18 @@ function admit(
   const result = permitted(context, decoded, isChecked);
   if (result.type !== 'unfinished') return keepResult(state, session, header, result);
   return after(result.steps, (done) => keepResult(state, session, header, done));
+}
+
+/** Admits an opening command as number 1 of its session, which deduplicates it from then on. */
+function admitOpening(
+  context: ExecutionContext,
+  decoded: DecodedCommand | RejectedCommand,
+): Progress {
+  const { opening, ...header } = decoded.header;
+  const session = sessionToActIn(context, header, opening!);
+  if (typeof session !== 'number') return session;
+  const numbered = { ...decoded, header: { ...header, session, sequence: 1 } };
+  return admit(context.state, numbered, context.index);
 }
 
 function userActing(rights: Rights, login: number): Actor {

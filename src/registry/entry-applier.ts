@@ -18,6 +18,8 @@ import type { ResultPool } from './result-pool.ts';
 import { shortTxnResult } from './short-txn-result.ts';
 import type { RegistryState } from './state.ts';
 import { andThen, begun, type Steps } from './steps.ts';
+import { sessionToReport } from './opening.ts';
+import { withOpened } from './schema/codec/opening.ts';
 
 const NO_RESULT = new Uint8Array(0);
 
@@ -126,7 +128,21 @@ export class EntryApplier {
         ? andThen(result.steps, this.#applied.bind(this, decoded, revision, isNeeded, hasCapacity))
         : this.#applied(decoded, revision, isNeeded, hasCapacity, result);
     if (!(applied instanceof Uint8Array)) this.#before ??= { revision, counts: this.counts };
-    return applied;
+    if ('code' in decoded || decoded.header.opening === undefined) return applied;
+    const report = this.#withSession.bind(this, decoded.header, isNeeded);
+    return applied instanceof Uint8Array ? report(applied) : andThen(applied, report);
+  }
+
+  /** Starts the lease of an opening command's session, and adds the session to the result. */
+  #withSession(
+    { opening, login }: CommandHeader,
+    isNeeded: boolean,
+    result: Uint8Array,
+  ): Uint8Array {
+    const session = sessionToReport(this.#state, opening!, login);
+    if (session === undefined) return result;
+    this.#leases.opened(session.id, session.ttlMs, this.#state.store.time);
+    return isNeeded ? withOpened(session, result) : result;
   }
 
   /**
@@ -163,7 +179,7 @@ export class EntryApplier {
     full: Extract<RegistryResult, { type: 'txn' }>,
   ): Uint8Array | Steps<Uint8Array> {
     // A command with a sequence number may get a cached result, so its result is never shortened.
-    const isNew = 'command' in decoded && decoded.header.sequence === 0;
+    const isNew = 'command' in decoded && decoded.header.sequence === 0 && !decoded.header.opening;
     const command =
       isNew && supports(this.#state.level, 'shortTxnResults') ? decoded.command : undefined;
     const result = command?.type === 'txn' ? shortTxnResult(command, full) : full;

@@ -159,7 +159,8 @@ export class RegistryState {
   }
 
   /** Whether the command with this header was executed, and its result is still cached. */
-  hasResultFor({ session, sequence }: CommandHeader): boolean {
+  hasResultFor({ session, sequence, opening }: CommandHeader): boolean {
+    if (opening) return this.store.sessions.tickets.sessionOf(opening.ticket) !== undefined;
     const window = sequence === 0 ? undefined : this.store.sessions.get(session)?.window;
     return window?.classify(sequence, this.limits).type === 'answered';
   }

@@ -44,6 +44,7 @@ import { backupsOf, membersOf, reportOf, voterAddresses } from './monitoring/sta
 import { type NodeCapacity, UserLimiter } from './requests/user-limits.ts';
 import { WatchHub } from './watches/watch-hub.ts';
 import { rejectHello, isOfSecret, showsSameNames, type LoginKeys } from '../wire/index.ts';
+import { leaderNotice } from './connections/leader-notice.ts';
 
 export interface RegistryServiceOptions {
   readonly node: ServedNode;
@@ -257,8 +258,16 @@ export class RegistryService {
     }
     const { id, clusterId } = this.#options.node.status();
     const { clusterName } = this.#options;
-    const { address: leaderAddress, level, members } = this.#leaderNotice();
-    connection.start({ nodeId: id, clusterName, clusterId, leaderAddress, level, members });
+    const { address: leaderAddress, level, members, revision } = this.#leaderNotice();
+    connection.start({
+      nodeId: id,
+      clusterName,
+      clusterId,
+      leaderAddress,
+      level,
+      members,
+      revision,
+    });
   }
 
   /** The keys with which nodes log in to each other; see `Logins.nodeKeys`. */
@@ -419,10 +428,7 @@ export class RegistryService {
   }
 
   #leaderNotice(): LeaderNotice {
-    const members = this.#voters;
-    const leader = { type: 'leader', id: 0, address: this.#leaderAddress } as const;
-    const notice = members.length === 0 ? leader : { ...leader, members };
-    return supports(this.#level, 'storedLevel') ? { ...notice, level: this.#level } : notice;
+    return leaderNotice(this.#leaderAddress, this.#voters, this.#level, this.#context.registry);
   }
 
   /** Returns the node's status, filtered by the permissions of the caller's `login`. */

@@ -62,6 +62,8 @@ export interface ClientWelcome {
   readonly level?: number | undefined;
   /** The addresses of the voters; absent from releases before 0.4.0. */
   readonly members?: readonly string[] | undefined;
+  /** The node's latest revision; absent below level 6, and with authentication. */
+  readonly revision?: number | undefined;
 }
 
 /** The field numbers of the hello and the welcome, used from protocol version 4 on. */
@@ -81,6 +83,7 @@ const WelcomeField = {
   leaderAddress: 5,
   level: 6,
   members: 7,
+  revision: 8,
 } as const;
 
 /** Encodes a client's hello in the format of `version`, the connection's protocol version. */
@@ -147,6 +150,7 @@ export function encodeClientWelcome(
     .text(WelcomeField.leaderAddress, leaderAddress);
   if (welcome.level !== undefined) fields.number(WelcomeField.level, welcome.level);
   if (welcome.members !== undefined) fields.text(WelcomeField.members, welcome.members.join());
+  if (welcome.revision !== undefined) fields.number(WelcomeField.revision, welcome.revision);
   return fields.finish();
 }
 
@@ -179,11 +183,12 @@ export function decodeClientWelcome(
     leaderAddress: oneLine(fields.text(WelcomeField.leaderAddress)),
     clientProtocolVersion,
   };
-  const { level, members } = WelcomeField;
+  const { level, members, revision } = WelcomeField;
   return {
     ...welcome,
     ...(fields.has(level) && { level: fields.number(level) }),
     ...(fields.has(members) && { members: readAddresses(fields.text(members)) }),
+    ...(fields.has(revision) && { revision: fields.number(revision) }),
   };
 }
 

@@ -1,5 +1,12 @@
 /** The sessions in which a registry client sends commands. */
-import type { SessionId } from '../../registry/schema/index.ts';
+import type { HoldfastError } from '../../base/index.ts';
+import type {
+  Opening,
+  RegistryCommand,
+  SessionGrant,
+  SessionId,
+} from '../../registry/schema/index.ts';
+import type { Applied } from './results.ts';
 import type { Sequencer } from './write-sequencer.ts';
 import type { Session, SessionOptions, SessionRef } from '../api/sessions.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -19,6 +26,30 @@ export interface ActingSession {
    * Absent for a session that this client did not open.
    */
   verify?(deadline: CallDeadline): Promise<void>;
+  /** Set if the command is to open the session. `session` is 0 then. */
+  readonly unopened?: UnopenedSession;
+}
+
+/** A session that its first command opens. */
+export interface UnopenedSession {
+  readonly opening: Opening;
+  /** The session, once a response has reported it. */
+  grant: SessionGrant | undefined;
+  /** Resolves once the command has taken effect, or never will. Closes its session. */
+  cancel(): Promise<void>;
+}
+
+/** How an opening command has ended. An `unsent` one was not executed, and can be sent as usual. */
+export type FirstOutcome =
+  | { readonly type: 'applied'; readonly applied: Applied }
+  | { readonly type: 'unsent' }
+  | { readonly type: 'failed'; readonly error: HoldfastError }
+  | { readonly type: 'abandoned'; readonly error: HoldfastError; readonly acting: ActingSession };
+
+export interface OpenedWithLock {
+  readonly session: Session & ActingSession;
+  /** The lock's result or rejection. Undefined if the caller still has to send the lock. */
+  readonly first: Applied | HoldfastError | undefined;
 }
 
 export const NO_SESSION: ActingSession = {
@@ -61,6 +92,17 @@ export interface ClientSessions {
     deadline: CallDeadline,
   ): Promise<ActingSession> | undefined;
   open(options: SessionOptions): Promise<Session & ActingSession>;
+  /**
+   * Like `open`, and requests a lock in the same command if the cluster can do that.
+   * @param cleanUp is awaited before a rejection, with the removal of what the command may have left
+   */
+  openWithLock(
+    options: SessionOptions,
+    command: Extract<RegistryCommand, { type: 'lock' }>,
+    cleanUp: (work: Promise<void>) => Promise<void>,
+  ): Promise<OpenedWithLock>;
+  /** Sends a write that opens the registry's own session. Returns undefined if it cannot. */
+  openOwnWith(command: RegistryCommand, deadline: CallDeadline): Promise<FirstOutcome> | undefined;
   /**
    * Closes the registry's own session. The other sessions stay live until `lastUse` has resolved,
    * and then expire after their TTL.

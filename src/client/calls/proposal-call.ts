@@ -8,7 +8,7 @@ import { pause } from '../time/waiting.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
-import type { CommandResult } from './results.ts';
+import type { Applied } from './results.ts';
 import { Place, type Numbered, type QueuedWrite, type WriteQueue } from './write-queue.ts';
 
 /** Delay before retrying a write that was rejected because the deduplication window was full. */
@@ -33,12 +33,6 @@ export interface Prepared extends SentCommand, Numbered {
   readonly bytes: Uint8Array;
   /** Whether the registry checks the order of the command. */
   readonly isOrdered: boolean;
-}
-
-/** A command's result, and the send time of the attempt that returned it. */
-export interface Applied {
-  readonly result: CommandResult;
-  readonly sentAtMs: number;
 }
 
 export interface Proposal<T> {

@@ -14,6 +14,7 @@ import {
   encodeCommand,
   encodeQuery,
   isBatchable,
+  splitOpened,
   type RegistryCommand,
   type RegistryQuery,
   type SessionId,
@@ -29,18 +30,12 @@ import type { RegistrySettings } from '../values/settings.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionRef } from '../api/sessions.ts';
-import type { ActingSession, ClientSessions } from './acting-session.ts';
-import { resultOf, type QueryResult, unexpectedResult } from './results.ts';
+import type { ActingSession, ClientSessions, FirstOutcome } from './acting-session.ts';
+import { type Applied, resultOf, type QueryResult, unexpectedResult } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
-import {
-  isWindowFull,
-  ProposalCall,
-  type Applied,
-  type InDoubtHandler,
-  type Prepared,
-} from './proposal-call.ts';
+import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
 import { WriteQueue, type Numbered } from './write-queue.ts';
 
 /**
@@ -70,6 +65,8 @@ export class RegistryCalls {
   readonly sessions: ClientSessions;
   /** The highest revision seen in any response. */
   seenRevision = 0;
+  /** The revision in the last response of the current cluster. */
+  #lastRevision = 0;
   readonly #writes: WriteQueue;
   /** The results that `send` has received. */
   readonly #resent = new WeakMap<Prepared, Applied>();
@@ -84,8 +81,16 @@ export class RegistryCalls {
     this.environment = environment;
     this.settings = settings;
     this.#writes = this.#newQueue();
-    link.onRestore?.(() => this.#writes.forgetAbandoned());
+    link.onRestore?.(() => {
+      this.#lastRevision = 0;
+      this.#writes.forgetAbandoned();
+    });
     this.sessions = sessionsOf(this);
+  }
+
+  /** A recent revision of the current cluster; 0 if the client knows none. */
+  get knownRevision(): number {
+    return Math.max(this.#lastRevision, this.link.revision ?? 0);
   }
 
   /** Checks the names of a call's options, and returns the call's deadline. */
@@ -118,6 +123,11 @@ export class RegistryCalls {
     read: (applied: Applied) => T,
   ): Promise<T> {
     try {
+      // An earlier write might need the own session, and would then wait for this one.
+      if (ref === undefined && !needsSession && this.#writes.isEmpty) {
+        const first = this.sessions.openOwnWith(command, deadline);
+        if (first !== undefined) return this.#afterOpening(first, command, deadline).then(read);
+      }
       const session = this.sessions.sessionFor(ref, deadline, needsSession);
       const mayMove = ref === undefined;
       return session instanceof Promise
@@ -128,6 +138,21 @@ export class RegistryCalls {
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /** Finishes a write that opens the own session. Later writes cannot name it, so they wait. */
+  #afterOpening(
+    first: Promise<FirstOutcome>,
+    command: RegistryCommand,
+    deadline: CallDeadline,
+  ): Promise<Applied> {
+    return this.#writes.reserve(first, async (outcome) => {
+      if (outcome.type === 'applied') return outcome.applied;
+      if (outcome.type === 'unsent') return await this.propose(command, undefined, deadline, false);
+      if (outcome.type === 'abandoned')
+        this.#writes.abandon({ session: outcome.acting, sequence: 1 });
+      throw outcome.error;
+    });
   }
 
   /**
@@ -181,7 +206,10 @@ export class RegistryCalls {
   }
 
   #newQueue(): WriteQueue {
-    return new WriteQueue(this.environment, (one) => this.#sendTombstone(one));
+    return new WriteQueue(
+      this.environment,
+      (one) => one.session.unopened?.cancel() ?? this.sendTombstone(one),
+    );
   }
 
   /** Encodes an attempt of a command, which the registry executes only after the write `after`. */
@@ -191,7 +219,7 @@ export class RegistryCalls {
     sequence: number,
     after: Numbered | undefined,
   ): Prepared {
-    const { sequencer } = session;
+    const { sequencer, unopened } = session;
     const settled = sequencer === undefined ? 0 : sequencer.acknowledged;
     // The number of a tombstone is settled already.
     const acknowledged = sequence > 0 && settled >= sequence ? sequence - 1 : settled;
@@ -202,7 +230,10 @@ export class RegistryCalls {
     const header = isOrdered
       ? { session: session.session, sequence, acknowledged, node, after: named ?? FIRST }
       : { session: session.session, sequence, acknowledged, node };
-    const bytes = encodeCommand(header, command);
+    const bytes = encodeCommand(
+      unopened ? { ...header, opening: unopened.opening } : header,
+      command,
+    );
     return { bytes, command: withinBytes(command, bytes), node, session, sequence, isOrdered };
   }
 
@@ -226,12 +257,13 @@ export class RegistryCalls {
   }
 
   /** Resolves once an abandoned write has taken effect, or never will. */
-  async #sendTombstone({ session, sequence }: Numbered): Promise<void> {
+  async sendTombstone({ session, sequence }: Numbered): Promise<void> {
     const deadline = this.deadline(undefined);
     const tombstone = this.encode(NO_OP, session, sequence, undefined);
-    const { response } = await this.link.call(this.#callWith(tombstone, deadline, false));
+    const { response } = await this.link.call(this.#callWith(tombstone, deadline, true));
     if (response.type !== 'ok') throw unexpectedResult(response.type);
     const result = readResponse(decodeResult, response.payload);
+    if (session.unopened) session.unopened.grant = splitOpened(response.payload)?.session;
     if (result.type !== 'error') return;
     const [{ code }, fields] = [result, fieldsOf(result)];
     // Any other error, even `session-expired`, may be the cached result of the abandoned write.
@@ -271,6 +303,8 @@ export class RegistryCalls {
   appliedBy(prepared: Prepared, { response, sentAtMs, wasInDoubt }: LinkResult): Applied {
     if (response.type !== 'ok') throw unexpectedResult(response.type, 'unknown');
     const result = readResponse(decodeResult, response.payload, 'unknown', prepared);
+    const { unopened } = prepared.session;
+    if (unopened) unopened.grant = splitOpened(response.payload)?.session;
     if (result.type !== 'error') {
       this.#noteRevision(result.revision);
       return { result, sentAtMs };
@@ -278,7 +312,8 @@ export class RegistryCalls {
     const { code, message } = result;
     // If the registry caches this error for deduplication, any earlier attempt with the same
     // sequence number got the same error, so none was applied.
-    const isCached = prepared.sequence > 0 && !UNCACHED_ERRORS.has(code);
+    const isNumbered = prepared.sequence > 0 || unopened?.grant !== undefined;
+    const isCached = isNumbered && !UNCACHED_ERRORS.has(code);
     const outcome = wasInDoubt && !isCached ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
     if (isOwnEnd) prepared.session.gone();
@@ -362,6 +397,7 @@ export class RegistryCalls {
   }
 
   #noteRevision(revision: number): void {
+    this.#lastRevision = revision;
     if (revision > this.seenRevision) this.seenRevision = revision;
   }
 }

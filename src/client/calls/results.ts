@@ -27,3 +27,9 @@ function isOfType<Union extends { readonly type: string }, Type extends Union['t
 ): value is Extract<Union, { type: Type }> {
   return value.type === type;
 }
+
+/** A command's result, and the send time of the attempt that returned it. */
+export interface Applied {
+  readonly result: CommandResult;
+  readonly sentAtMs: number;
+}

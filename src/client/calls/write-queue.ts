@@ -95,6 +95,15 @@ export class WriteQueue {
     return this.#lastOrdered(this.#end.previous) !== undefined;
   }
 
+  get isEmpty(): boolean {
+    return this.#end.next === this.#end;
+  }
+
+  /** Records a write that may still take effect, but must not after those that are made from now. */
+  abandon(write: Numbered): void {
+    this.#entrance.abandoned = [...this.#entrance.abandoned, write];
+  }
+
   /** Appends a place. It blocks those behind it until `release` or `leave` is called. */
   enter(place: Place): void {
     const next = this.#entrance;

@@ -80,6 +80,8 @@ export class Connection {
   localAddress: string | undefined = undefined;
   /** The cluster level that the node last reported; 0 before the first report. */
   level = 0;
+  /** The revision that the node last announced; 0 if it announced none. */
+  revision = 0;
   /** The address of the leader that the node last reported; '' if it knows none. */
   leader = '';
   /** The time from the TCP connection to the end of the handshake. */
@@ -248,6 +250,7 @@ export class Connection {
     if (response.type === 'leader') {
       this.leader = response.address;
       this.level = response.level ?? this.level;
+      this.revision = response.revision ?? this.revision;
       if (response.members !== undefined) this.#options.events.members?.(response.members, this);
       this.#options.events.leader(response.address, this);
       return;

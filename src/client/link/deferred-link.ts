@@ -43,6 +43,10 @@ export class DeferredLink implements Link {
     return this.#link?.clusterId ?? '';
   }
 
+  get revision(): number {
+    return this.#link?.revision ?? 0;
+  }
+
   get level(): number {
     return this.#link?.level ?? 0;
   }

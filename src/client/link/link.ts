@@ -121,6 +121,8 @@ export interface Link {
   readonly clusterId?: string;
   /** The cluster's level, as far as nodes have reported it. Absent if the link cannot know it. */
   readonly level?: number;
+  /** The revision that the current node has announced; 0 or absent if it announced none. */
+  readonly revision?: number;
   /** The client's local address on the current connection; undefined for an in-process channel. */
   readonly localAddress?: string | undefined;
   /** Sets a function to call before each incoming message is processed. */

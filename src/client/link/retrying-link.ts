@@ -142,6 +142,10 @@ export class RetryingLink implements Link {
     return this.#options.pin?.clusterId ?? '';
   }
 
+  get revision(): number {
+    return this.#connector.current?.revision ?? 0;
+  }
+
   /** The highest reported level, which also holds between connections and on a node that lags. */
   get level(): number {
     const { level, current } = this.#connector;

@@ -246,9 +246,15 @@ class TcpEndpoint implements Channel {
     decoder.maxFrameBytes = maxFrameBytes;
     this.#frames = new FrameWriter(socket, { maxFrameBytes });
     this.#events.opened(welcome.nodeId, localAddressOf(socket), welcome.clusterId);
-    const { leaderAddress: address, level, members } = welcome;
+    const { leaderAddress: address, level, members, revision } = welcome;
     prefetchHosts(members ?? []);
-    const notice = { type: 'leader', id: 0, address, ...(members && { members }) } as const;
+    const notice = {
+      type: 'leader',
+      id: 0,
+      address,
+      ...(members && { members }),
+      ...(revision !== undefined && { revision }),
+    } as const;
     this.#events.response(level === undefined ? notice : { ...notice, level });
     receiveFrames(socket, decoder, {
       frame: (frame) => this.#receive(frame),

@@ -14,7 +14,7 @@ export class OwnSession {
   readonly #open: () => Promise<ClientSession>;
   readonly #environment: ClientEnvironment;
   #current: ClientSession | undefined = undefined;
-  #opening: Promise<ClientSession> | undefined = undefined;
+  #opening: Promise<ClientSession | undefined> | undefined = undefined;
   #closed = false;
   /**
    * The last own session that was used for something that ends with it, such as a lock or an
@@ -25,6 +25,11 @@ export class OwnSession {
   constructor(open: () => Promise<ClientSession>, environment: ClientEnvironment) {
     this.#open = open;
     this.#environment = environment;
+  }
+
+  /** Whether the next call that needs the session has to open it. */
+  get isMissing(): boolean {
+    return this.#opening === undefined && this.#current?.isLive !== true;
   }
 
   /** Returns the live session, or undefined when there is none. */
@@ -78,7 +83,8 @@ export class OwnSession {
       if (current !== undefined) return current;
       if (end.error !== undefined) throw lastError ?? end.error;
       try {
-        return await end.race(this.#opened());
+        const opened = await end.race(this.#opening ?? this.adopt(this.#open()));
+        if (opened !== undefined) return opened;
       } catch (error) {
         // Report why no session could be opened, in preference to a plain timeout.
         const now = openingError(error, end);
@@ -92,10 +98,12 @@ export class OwnSession {
     }
   }
 
-  #opened(): Promise<ClientSession> {
-    this.#opening ??= this.#open().then(
+  /** Takes the session that `opening` yields, if any. Calls that need one wait until then. */
+  adopt(opening: Promise<ClientSession | undefined>): Promise<ClientSession | undefined> {
+    this.#opening = opening.then(
       (session) => {
         this.#opening = undefined;
+        if (session === undefined) return undefined;
         session.isOwn = true;
         if (this.#closed) session.abandon();
         else this.#current = session;

@@ -1,8 +1,10 @@
-import { HoldfastError, utf8ToByteString, STOP_STEP_MS } from '../../base/index.ts';
+import { HoldfastError, supports, utf8ToByteString, STOP_STEP_MS } from '../../base/index.ts';
 import {
   encodeSessionMetadata,
+  isBatchable,
   type RegistryCommand,
   type SessionId,
+  type SessionRequest,
 } from '../../registry/schema/index.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
@@ -12,11 +14,18 @@ import { knownOptions } from '../values/option-names.ts';
 import { encodeMetadata } from '../values/records.ts';
 import { ClientSession, type LockCall, RENEWALS_PER_TTL } from './client-session.ts';
 import { describeClient } from './describe-client.ts';
+import { OpeningCommand } from './opening-command.ts';
 import { OwnSession } from './own-session.ts';
 import { Renewals, renewLeases } from './renewals.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { SessionOptions, SessionRef } from '../api/sessions.ts';
-import { type ActingSession, type ClientSessions, NO_SESSION } from '../calls/acting-session.ts';
+import {
+  type ActingSession,
+  type ClientSessions,
+  type FirstOutcome,
+  type OpenedWithLock,
+  NO_SESSION,
+} from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -38,8 +47,6 @@ export const MAX_LABEL_LENGTH = 256;
 const FULL_PAUSE_MS = 1_000;
 const NO_METADATA = new Uint8Array(0);
 
-type WantedSession = Omit<Extract<RegistryCommand, { type: 'openSession' }>, 'type'>;
-
 /** Opens sessions, and chooses the session in which a command is sent. */
 export class SessionChoice implements ClientSessions {
   readonly #calls: RegistryCalls;
@@ -47,6 +54,7 @@ export class SessionChoice implements ClientSessions {
   readonly #renewals: Renewals;
   readonly #lock: LockCall;
   readonly #own: OwnSession;
+  readonly #ownRequest: SessionRequest;
   #fullUntilMs = -Infinity;
 
   constructor(calls: RegistryCalls, lock: LockCall) {
@@ -63,9 +71,13 @@ export class SessionChoice implements ClientSessions {
     const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
     // The registry's own session sets `trapExits`. Otherwise the removal of one linked table entry
     // would end the session and everything it owns, although the user never chose to use a session.
-    const own = { label, metadata: NO_METADATA, trapExits: true };
-    const open = (): Promise<ClientSession> =>
-      this.#open({ ...own, ttlMs: settings.sessionTtlMs }, true, { timeout });
+    this.#ownRequest = {
+      label,
+      metadata: NO_METADATA,
+      trapExits: true,
+      ttlMs: settings.sessionTtlMs,
+    };
+    const open = (): Promise<ClientSession> => this.#open(this.#ownRequest, true, { timeout });
     this.#own = new OwnSession(open, environment);
   }
 
@@ -146,15 +158,87 @@ export class SessionChoice implements ClientSessions {
   }
 
   async open(options: SessionOptions): Promise<ClientSession> {
+    return await this.#open(this.#requestOf(options), options.keepAlive !== false, options);
+  }
+
+  #requestOf(options: SessionOptions): SessionRequest {
     knownOptions('session', options);
-    const { ttl, keepAlive } = options;
-    const wanted = {
+    const { ttl } = options;
+    return {
       ttlMs: ttl === undefined ? this.#calls.settings.sessionTtlMs : readTtl(ttl),
       label: utf8ToByteString(options.label ?? ''),
       metadata: encodeMetadata(options.metadata),
       trapExits: options.trapExits === true,
     };
-    return await this.#open(wanted, keepAlive !== false, options);
+  }
+
+  async openWithLock(
+    options: SessionOptions,
+    command: RegistryCommand,
+    cleanUp: (work: Promise<void>) => Promise<void>,
+  ): Promise<OpenedWithLock> {
+    const opening = this.#openingCommand(this.#requestOf(options), command);
+    if (opening === undefined) return { session: await this.open(options), first: undefined };
+    const deadline = this.#calls.deadline(options);
+    const outcome = await opening.send(deadline);
+    let session: ClientSession | undefined;
+    try {
+      if (outcome.type === 'abandoned') throw outcome.error;
+      session = await this.#sessionOf(opening, options.keepAlive !== false, deadline);
+    } catch (error) {
+      await cleanUp(opening.undo());
+      throw error;
+    }
+    if (session === undefined) {
+      if (outcome.type === 'failed') throw outcome.error;
+      return { session: await this.open(options), first: undefined };
+    }
+    if (outcome.type === 'unsent') return { session, first: undefined };
+    return { session, first: outcome.type === 'applied' ? outcome.applied : outcome.error };
+  }
+
+  openOwnWith(command: RegistryCommand, deadline: CallDeadline): Promise<FirstOutcome> | undefined {
+    if (!this.#own.isMissing) return undefined;
+    const { settings, environment, knownRevision } = this.#calls;
+    if (!settings.exactlyOnce || environment.now() < this.#fullUntilMs) return undefined;
+    // Without a revision, the registry may be unable to tell a retry from a late duplicate.
+    if (knownRevision === 0 || !isBatchable(command)) return undefined;
+    const opening = this.#openingCommand(this.#ownRequest, command);
+    if (opening === undefined) return undefined;
+    const outcome = opening.send(deadline);
+    const session = outcome.then(() => this.#sessionOf(opening, true, deadline));
+    return this.#own.adopt(session.catch(() => undefined)).then(() => outcome);
+  }
+
+  /** Returns undefined unless the cluster is known to support opening commands. */
+  #openingCommand(wanted: SessionRequest, command: RegistryCommand): OpeningCommand | undefined {
+    if (!supports(this.#calls.link.level ?? 0, 'openingCommands')) return undefined;
+    const client = describeClient(this.#calls);
+    const metadata = encodeSessionMetadata({
+      ...(client && { client }),
+      metadata: wanted.metadata,
+    });
+    return new OpeningCommand(this.#calls, { ...wanted, metadata }, command);
+  }
+
+  /** Returns the session that a command has opened; undefined if it has none, or that has ended. */
+  async #sessionOf(
+    { grant, begunAtMs, opening }: OpeningCommand,
+    keepAlive: boolean,
+    deadline: CallDeadline,
+  ): Promise<ClientSession | undefined> {
+    if (grant === undefined) return undefined;
+    let sentAtMs = begunAtMs;
+    if (this.#calls.environment.now() - sentAtMs > grant.ttlMs / RENEWALS_PER_TTL) {
+      const renewal = await renewLeases(this.#calls, [grant.id], deadline).catch(throwAsUnknown);
+      if (renewal.areOpen[0] !== true) return undefined;
+      ({ sentAtMs } = renewal);
+    }
+    const opened = { ...grant, sentAtMs, keepAlive, trapExits: opening.request.trapExits };
+    const session = new ClientSession(this.#calls, this.#clock, this.#renewals, this.#lock, opened);
+    // The opening command had the first number.
+    session.sequencer.settle(session.sequencer.next()!);
+    return session;
   }
 
   async close(lastUse: Promise<void>): Promise<void> {
@@ -173,7 +257,7 @@ export class SessionChoice implements ClientSessions {
    * harm, and expires after its TTL.
    */
   async #open(
-    wanted: WantedSession,
+    wanted: SessionRequest,
     keepAlive: boolean,
     options: CallOptions,
   ): Promise<ClientSession> {
@@ -199,7 +283,7 @@ export class SessionChoice implements ClientSessions {
    * Sends `openSession` with a description of this client in the metadata. Retries without the
    * description if that exceeds the cluster's size limit.
    */
-  async #propose(wanted: WantedSession, deadline: CallDeadline): Promise<Applied> {
+  async #propose(wanted: SessionRequest, deadline: CallDeadline): Promise<Applied> {
     const { metadata } = wanted;
     const client = describeClient(this.#calls);
     const plain = {

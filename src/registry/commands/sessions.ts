@@ -8,7 +8,8 @@ import { GUEST, NODE } from '../store/rights.ts';
 import { Session } from '../store/session-table.ts';
 import { NO_LEASE } from '../schema/lease-id.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryError, RegistryResult, SessionRequest } from '../schema/types.ts';
+import type { SessionRequest, Ticket } from '../schema/opening-types.ts';
+import type { RegistryError, RegistryResult } from '../schema/types.ts';
 import type { LeaseId, SessionId } from '../schema/basics.ts';
 
 /**
@@ -35,6 +36,7 @@ export function openSession(
   context: ExecutionContext,
   command: SessionRequest,
   lease?: LeaseId,
+  ticket?: Ticket,
 ): RegistryResult {
   const { state, index } = context;
   const { limits, store } = state;
@@ -59,7 +61,7 @@ export function openSession(
   const copy = new Uint8Array(metadata.length);
   copy.set(metadata);
   const opened = { id, ttlMs, label, metadata: copy, openedAt: store.time, trapExits };
-  const session = new Session({ ...opened, lease, owner });
+  const session = new Session({ ...opened, lease, owner, ticket });
   session.openedAfter = store.revision;
   store.sessions.add(session);
   return { type: 'session', revision: state.commit(), session: id, ttlMs };

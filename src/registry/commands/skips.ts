@@ -6,7 +6,7 @@
  */
 import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
-import { headerOf } from '../schema/codec/command.ts';
+import { headerOf } from '../schema/codec/header.ts';
 import { suffixAfterName, nameIn, SKIPPED_PREFIX } from '../schema/reserved-keys.ts';
 import type { ParsedCommand } from '../parse-command.ts';
 import { registryError } from '../limit-checks.ts';

@@ -85,3 +85,4 @@ export {
 } from './tree-compare.ts';
 export * from './tree-types.ts';
 export type * from './types.ts';
+export * from './opening-types.ts';

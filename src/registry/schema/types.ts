@@ -14,6 +14,7 @@ import type {
   SetMachinesCommand,
 } from './machine-types.ts';
 import type { MapCommand, MapResult } from './map-types.ts';
+import type { Opening, SessionRequest } from './opening-types.ts';
 import type { RightsCommand, RightsResult } from './rights-types.ts';
 import type { TableCommand, TableResult } from './table-types.ts';
 import type { TreeCommand, TreeResult } from './tree-types.ts';
@@ -85,6 +86,8 @@ export interface CommandHeader {
   readonly login?: number;
   /** Makes the command ordered, and names the write that it follows; sequence 0 for none. */
   readonly after?: { readonly session: SessionId; readonly sequence: number };
+  /** Opens the acting session. `session` and `sequence` are 0 then. */
+  readonly opening?: Opening;
 }
 
 /** The fields that a standalone put shares with a put in a transaction. */
@@ -95,15 +98,6 @@ export interface PutRequest {
   readonly ttlMs: number;
   /** Delete the key when the acting session ends. */
   readonly ephemeral: boolean;
-}
-
-/** What a session is opened with. */
-export interface SessionRequest {
-  readonly ttlMs: number;
-  readonly label: ByteString;
-  readonly metadata: Uint8Array;
-  /** If true, exit notices are stored for the session; if false, the first one closes it. */
-  readonly trapExits: boolean;
 }
 
 export interface KeyFence {

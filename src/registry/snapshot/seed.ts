@@ -106,6 +106,8 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
     throw new RangeError(`${text}: raise the revision of the restored cluster by less`);
   }
   const raised = raisedState(state, revision as Revision);
+  const spent = store.sessions.tickets.captureSpent();
+  raised.store.sessions.tickets.restoreSpent((position) => spent[position]!);
   let loaded = 0;
   for (const kept of store.sessions.values()) {
     const { id, ttlMs, label, metadata, openedAt, trapExits, lease, opener } = kept;

@@ -62,4 +62,8 @@ export const ItemTag = {
   endedLease: 10,
   /** From version 8 on, right after `meta`: the last `Takeover`, and the `CompactedDeletes`. */
   compaction: 11,
+  /** From level 6 on, in place of `session`: a ticket, then the fields of `session`. */
+  sessionWithTicket: 12,
+  /** From level 6 on, after the ended leases, unless there are none: the spent tickets. */
+  spentTickets: 13,
 } as const;

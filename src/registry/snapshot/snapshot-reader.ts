@@ -32,6 +32,9 @@ import type {
 } from '../schema/types.ts';
 import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basics.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
+import { readTicket } from '../schema/codec/opening.ts';
+import type { Ticket } from '../schema/opening-types.ts';
+import { readSpentTickets } from './tickets-item.ts';
 
 /** An error whose message already names the block. */
 class DamagedBlockError extends MalformedBytesError {}
@@ -45,6 +48,8 @@ const MAX_BLOCK_BYTES = 2 ** 30;
 const RANKS = new Map<number, number>([
   [ItemTag.compaction, ItemTag.session - 0.5],
   [ItemTag.endedLease, ItemTag.key - 0.5],
+  [ItemTag.sessionWithTicket, ItemTag.session],
+  [ItemTag.spentTickets, ItemTag.key - 0.25],
   [ItemTag.machine, ItemTag.end - 0.5],
 ]);
 
@@ -150,6 +155,12 @@ export class SnapshotReader {
       case ItemTag.session:
         this.#readSession(reader, state);
         return;
+      case ItemTag.sessionWithTicket:
+        this.#readSession(reader, state, readTicket(reader));
+        return;
+      case ItemTag.spentTickets:
+        readSpentTickets(reader, state.store.sessions.tickets);
+        return;
       case ItemTag.result:
         this.#readResult(reader, state);
         return;
@@ -252,7 +263,7 @@ export class SnapshotReader {
     return limits;
   }
 
-  #readSession(reader: ByteReader, state: RegistryState): void {
+  #readSession(reader: ByteReader, state: RegistryState, ticket?: Ticket): void {
     const id = reader.varint() as SessionId;
     const ttlMs = reader.varint();
     const label = reader.byteString();
@@ -267,7 +278,7 @@ export class SnapshotReader {
     }
     const owner = supports(state.level, 'authorization') ? reader.varint() : 0;
     const opened = { id, ttlMs, label, metadata, openedAt, trapExits };
-    this.#session = new Session({ ...opened, lease, owner });
+    this.#session = new Session({ ...opened, lease, owner, ticket });
     if (supports(state.level, 'sessionClaims') && owner === 0)
       this.#session.owner = reader.varint();
     this.#session.window.acknowledge(floor);

@@ -28,6 +28,9 @@ import type { RegistryState } from '../state.ts';
 import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 import type { RightsRecords } from '../schema/rights-types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
+import { writeTicket } from '../schema/codec/opening.ts';
+import type { CapturedTickets } from '../store/tickets.ts';
+import { writeSpentTickets } from './tickets-item.ts';
 
 /** The size of a full block: its header and a payload of `BLOCK_BYTES`. */
 const FULL_BYTES = BLOCK_HEADER_BYTES + BLOCK_BYTES;
@@ -48,8 +51,8 @@ interface CapturedSession {
 
 /**
  * A point-in-time view of the state, without a copy of it. Keys and history are versioned and only
- * pinned. A session's window is copied on write. Only the lists of sessions, of ended leases and of
- * compacted deletes are copied now.
+ * pinned. A session's window is copied on write. Only the lists of sessions, of ended leases, of
+ * spent tickets and of compacted deletes are copied now.
  */
 export class SnapshotView {
   readonly revision: Revision;
@@ -64,6 +67,7 @@ export class SnapshotView {
   readonly queueKeysMovedAt: number;
   readonly sessions: readonly CapturedSession[];
   readonly endedLeases: readonly EndedLease[];
+  readonly spentTickets: readonly CapturedTickets[];
   /** The hosted machines' states; empty at the levels without `hostedMachines`. */
   readonly machines: MachineParts;
   readonly machineMarks: MachineMarks;
@@ -90,6 +94,7 @@ export class SnapshotView {
       return { session, window: session.window, owner: session.owner };
     });
     this.endedLeases = state.store.sessions.endedLeases.visibleFrom(this.compactRevision);
+    this.spentTickets = state.store.sessions.tickets.captureSpent();
     this.machines = supports(state.level, 'hostedMachines') ? state.machines.capture() : [];
     this.lastMachineIndex = state.machines.lastIndex;
     this.machineMarks = marksOf(state);
@@ -157,6 +162,7 @@ function* writeItems(view: SnapshotView, items: ByteWriter): Generator<undefined
     items.varint(releasedAt);
     if (items.length >= FULL_BYTES) yield;
   }
+  writeSpentTickets(items, view.spentTickets);
   yield* writeKeys(view, items);
   yield* writeHistory(view, items);
   for (const [name, chunks] of view.machines) {
@@ -200,7 +206,8 @@ function writeSession(
   { session, window, owner }: CapturedSession,
   level: number,
 ): void {
-  items.u8(ItemTag.session);
+  if (session.ticket === undefined) items.u8(ItemTag.session);
+  else writeTicket(items.u8(ItemTag.sessionWithTicket), session.ticket);
   writeSessionFields(items, session);
   items.varint(window.floor);
   if (!supports(level, 'leases')) return;

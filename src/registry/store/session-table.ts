@@ -7,6 +7,8 @@ import type { StateMemory } from './state-memory.ts';
 import type { ByteString, LeaseId, Revision, SessionId } from '../schema/basics.ts';
 import { derivedLease, NO_LEASE, sessionDeriving, sessionIn } from '../schema/lease-id.ts';
 import { FIRST_LEVEL, invariant, supports, type ByteWriter } from '../../base/index.ts';
+import type { Ticket } from '../schema/opening-types.ts';
+import { Tickets } from './tickets.ts';
 
 /** What a session was opened with. It never changes. */
 export interface SessionFields {
@@ -22,6 +24,8 @@ export interface SessionFields {
   readonly lease: LeaseId | undefined;
   /** The id of the user who opened it; 0 for guests. */
   readonly owner: number;
+  /** The ticket of the command that opened it, if that had one. */
+  readonly ticket?: Ticket | undefined;
 }
 
 /**
@@ -29,6 +33,8 @@ export interface SessionFields {
  * limit, so changing it needs a new level.
  */
 const CHOSEN_BYTES = 150;
+/** The same for a ticket. */
+const TICKET_BYTES = 150;
 
 /** An open session, with the keys that it owns and its cached results. */
 export class Session implements SessionFields {
@@ -39,6 +45,7 @@ export class Session implements SessionFields {
   readonly openedAt: number;
   readonly trapExits: boolean;
   readonly lease: LeaseId | undefined;
+  readonly ticket: Ticket | undefined;
   readonly opener: number;
   /** The id of the owning user: the opener, unless a user has claimed this guest session. */
   owner: number;
@@ -70,6 +77,7 @@ export class Session implements SessionFields {
     this.openedAt = fields.openedAt;
     this.trapExits = fields.trapExits;
     this.lease = fields.lease;
+    this.ticket = fields.ticket;
     this.opener = fields.owner;
     this.owner = fields.owner;
   }
@@ -92,10 +100,11 @@ export class Session implements SessionFields {
     if (isEdgeOrNotice(entry.key)) this.edges--;
   }
 
-  /** The memory of the session's label, metadata and lease id, in bytes. */
+  /** The memory of the session's label, metadata, lease id and ticket, in bytes. */
   get ownBytes(): number {
     const chosen = this.lease === undefined ? 0 : CHOSEN_BYTES;
-    return this.label.length + this.metadata.length + chosen;
+    const ticket = this.ticket === undefined ? 0 : TICKET_BYTES;
+    return this.label.length + this.metadata.length + chosen + ticket;
   }
 
   /** The window of cached results, copied first if a snapshot shares it. */
@@ -127,6 +136,7 @@ export class SessionTable {
   /** The cluster's level. */
   level: number = FIRST_LEVEL;
   readonly endedLeases: EndedLeases = new EndedLeases();
+  readonly tickets: Tickets = new Tickets();
 
   constructor(memory: StateMemory) {
     this.#memory = memory;
@@ -189,6 +199,7 @@ export class SessionTable {
   add(session: Session): void {
     this.#sessions.set(session.id, session);
     if (session.lease !== undefined) this.#byLease.set(session.lease, session);
+    if (session.ticket !== undefined) this.tickets.opened(session.ticket, session.id);
     this.#ids.push(session.id);
     this.#owns(session.owner, 1);
     this.#memory.session(session.ownBytes, 1);
@@ -202,6 +213,7 @@ export class SessionTable {
       this.#memory.session(session.ownBytes, -1);
       this.#memory.results(-session.window.heapBytes);
       this.#endLease(session);
+      if (session.ticket !== undefined) this.tickets.spend(session.ticket);
     }
     this.#sessions.delete(id);
     if (this.#ids.length > 2 * this.#sessions.size) this.#ids = [...this.#sessions.keys()];

@@ -4,12 +4,11 @@ import {
   FIRST_LEVEL,
   levelFor,
   MalformedBytesError,
-  NEWEST_LEVEL,
   supports,
   type ByteReader,
 } from '../../../base/index.ts';
 import type { CommandHeader, FencingToken, RegistryCommand } from '../types.ts';
-import type { ByteString, SessionId } from '../basics.ts';
+import type { SessionId } from '../basics.ts';
 import { readLease, writeLease } from '../lease-id.ts';
 import type { RegistryLimits } from '../cluster-limits.ts';
 import { claimSessionsForm } from './claims.ts';
@@ -45,6 +44,16 @@ import { readSessionRequest, writeSessionRequest } from './session.ts';
 import { tableForms } from './table.ts';
 import { treeForms } from './tree.ts';
 import { bytesOfTxn, levelOfTxn, readTxn, writeTxn } from './txn.ts';
+import {
+  NEWEST_VERSION,
+  OPENING,
+  OPENING_VERSION,
+  ORDERED,
+  ORDERED_VERSION,
+  readHeader,
+  readTag,
+} from './header.ts';
+import { writeOpening } from './opening.ts';
 
 /** A command with its header. */
 export interface DecodedCommand {
@@ -52,16 +61,14 @@ export interface DecodedCommand {
   readonly command: RegistryCommand;
 }
 
-const NEWEST_VERSION = versionOfLevel(NEWEST_LEVEL);
 /** The buffer space that is reserved for a command's header and numeric fields. */
 const FIXED_BYTES = 64;
 /** The buffer space that is reserved for encoded limits. They usually take less. */
 const LIMITS_BYTES = 128;
+/** The buffer space that is reserved for an opening, with its description of the client. */
+const OPENING_BYTES = 192;
 const EPHEMERAL = 1;
 const LOCK = 2;
-/** Added to a command's type number if `CommandHeader.after` follows it. */
-const ORDERED = 0x80;
-const ORDERED_VERSION = versionOfLevel(levelFor('orderedWrites'));
 
 const forms: CommandForms<RegistryCommand> = {
   put: withFence({
@@ -246,12 +253,15 @@ export const BARE_HEADER: CommandHeader = {
  */
 export function encodeCommand(header: CommandHeader, command: RegistryCommand): Uint8Array {
   const form: CommandForm<RegistryCommand> = forms[command.type];
-  const { node, after } = header;
-  const capacity = FIXED_BYTES + node.length + (form.bufferHint?.(command) ?? 0);
+  const { node, after, opening } = header;
+  const ofHeader = node.length + (opening === undefined ? 0 : OPENING_BYTES);
+  const capacity = FIXED_BYTES + ofHeader + (form.bufferHint?.(command) ?? 0);
   const writer = new ByteWriter(capacity, allocateShortLived(capacity));
-  writeVersion(writer, Math.max(versionOf(form, command), after ? ORDERED_VERSION : 0));
+  const needed = opening ? OPENING_VERSION : after ? ORDERED_VERSION : 0;
+  writeVersion(writer, Math.max(versionOf(form, command), needed));
   writer.varint(header.session).varint(header.sequence).varint(header.acknowledged);
   writer.byteString(node);
+  if (opening !== undefined) writeOpening(writer.u8(OPENING), opening);
   if (after === undefined) writer.u8(form.number);
   else
     writer
@@ -278,12 +288,6 @@ function versionOf(form: CommandForm<RegistryCommand>, command: RegistryCommand)
 }
 
 /**
- * The node name of the last decoded command. Most commands come from the same node, so this string
- * is reused.
- */
-let lastNode: ByteString = '';
-
-/**
  * Decodes a command, with the login before it. Throws `NewerFormatError` for one that only a newer
  * release knows, and `MalformedBytesError` for any other bytes that `encodeCommand` cannot have
  * made. Byte arrays in the command are views.
@@ -308,6 +312,10 @@ export function decodeWithin(
   const header = readHeader(reader, login);
   const tag = readTag(reader, version, header);
   const form = formsByNumber[tag] ?? unknown(tag);
+  // A session's id is the index of its log entry, so a batch cannot open one.
+  if (header.opening !== undefined && (form.mayJoin !== true || loginOfBatch !== undefined)) {
+    throw new MalformedBytesError(`command ${tag} cannot open a session here`);
+  }
   if (limits !== undefined) reader.itemsLeft = form.maxItems?.(limits) ?? MAX_COMMAND_ITEMS;
   const maxItems = reader.itemsLeft;
   let command: RegistryCommand;
@@ -322,48 +330,6 @@ export function decodeWithin(
   if (version < versionOf(form, command)) unknown(tag);
   reader.end();
   return { header, command };
-}
-
-type OpenHeader = { -readonly [Name in keyof CommandHeader]: CommandHeader[Name] };
-
-/** Reads a command's type number. Adds the predecessor of an ordered command to `header`. */
-function readTag(reader: ByteReader, version: number, header?: OpenHeader): number {
-  const tag = reader.u8();
-  if (tag < ORDERED || version < ORDERED_VERSION || version > NEWEST_VERSION) return tag;
-  const session = reader.varint() as SessionId;
-  const sequence = reader.varint();
-  if (header !== undefined) header.after = { session, sequence };
-  return tag - ORDERED;
-}
-
-function readHeader(reader: ByteReader, login: number): CommandHeader {
-  const header: CommandHeader = {
-    session: reader.varint() as SessionId,
-    sequence: reader.varint(),
-    acknowledged: reader.varint(),
-    node: reader.byteStringLike(lastNode),
-    login,
-  };
-  lastNode = header.node;
-  return header;
-}
-
-/**
- * Decodes only a command's header; undefined if it is unreadable. A command in a batch inherits
- * `loginOfBatch`.
- */
-export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeader | undefined {
-  const start = loginOfBatch === undefined ? offsetAfterLogin(bytes) : 0;
-  try {
-    const login = loginOfBatch ?? loginBefore(bytes, start);
-    const reader = openReader(bytes, 'command', Infinity, start);
-    const header = readHeader(reader, login);
-    if (reader.remaining > 0) readTag(reader, bytes[start]!, header);
-    return header;
-  } catch (error) {
-    if (error instanceof MalformedBytesError) return undefined;
-    throw error;
-  }
 }
 
 /**

@@ -47,3 +47,4 @@ export {
   revisionIn,
   type SentCommand,
 } from './result.ts';
+export { splitOpened, type SessionGrant } from './opening.ts';

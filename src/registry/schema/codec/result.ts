@@ -11,6 +11,7 @@ import { openReader, writeVersion } from './format.ts';
 import { expiryNumber, expiryOf, readHolder, readView, writeHolder, writeView } from './record.ts';
 import { MachineResultTag, readMachineReply, writeMachineReply } from './machine.ts';
 import { MapResultTag, readMapResult, writeMapResult } from './map.ts';
+import { OPENED, splitOpened } from './opening.ts';
 import { RightsResultTag, writeRightsResult } from './rights.ts';
 import { readTableResult, TableResultTag, writeTableResult } from './table.ts';
 import { readTreeResult, TreeResultTag, writeTreeResult } from './tree.ts';
@@ -67,20 +68,20 @@ export function* encodeTxnResult(
 
 /** Whether an encoded result is an error, without decoding it. */
 export function isRejection(result: Uint8Array): boolean {
-  return result[VERSION_BYTES] === Tag.error;
+  const own = result[VERSION_BYTES] === OPENED ? splitOpened(result)!.result : result;
+  return own[VERSION_BYTES] === Tag.error;
 }
 
-/**
- * Returns the id of the new session in an encoded `session` result; undefined for other results.
- */
+/** Returns the id of the session that an encoded result reports as opened, if any. */
 export function openedIn(result: Uint8Array): SessionId | undefined {
+  if (result[VERSION_BYTES] === OPENED) return splitOpened(result)!.session.id;
   const decoded = result[VERSION_BYTES] === Tag.session ? decodeResult(result) : undefined;
   return decoded?.type === 'session' ? decoded.session : undefined;
 }
 
 /** The revision in an encoded result that is not an error, without decoding the rest. */
 export function revisionIn(result: Uint8Array): Revision {
-  const reader = openReader(result, 'result');
+  const reader = openReader(splitOpened(result)?.result ?? result, 'result');
   reader.u8();
   return reader.varint() as Revision;
 }
@@ -176,10 +177,12 @@ function readWritten(reader: ByteReader, revision: Revision, sent?: SentCommand)
 
 /**
  * Decodes what `apply` returned for the command `sent`, or what `encodeResult` made. Throws
- * `MalformedBytesError` for any other bytes. Values are views.
+ * `MalformedBytesError` for any other bytes. Values are views. It skips the session of an opening
+ * command: see `splitOpened`.
  */
 export function decodeResult(bytes: Uint8Array, sent?: SentCommand): RegistryResult {
-  const reader = openReader(bytes, 'result');
+  const own = bytes[VERSION_BYTES] === OPENED ? splitOpened(bytes)!.result : bytes;
+  const reader = openReader(own, 'result');
   const result = readBody(reader, reader.u8(), sent);
   reader.end();
   return result;

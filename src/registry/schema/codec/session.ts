@@ -2,7 +2,8 @@ import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../
 import type { SessionId } from '../basics.ts';
 import type { PastSession } from '../past-types.ts';
 import type { SessionEnd } from '../table-types.ts';
-import type { SessionInfo, SessionRequest } from '../types.ts';
+import type { SessionRequest } from '../opening-types.ts';
+import type { SessionInfo } from '../types.ts';
 import { readCount } from './format.ts';
 
 /** The smallest size of an encoded session. */
