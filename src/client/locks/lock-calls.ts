@@ -161,15 +161,21 @@ export class LockCalls {
   async #holdInNewSession(name: ByteString, request: LockRequest, label: string): Promise<Hold> {
     this.locks.throwIfClosing();
     const { ttl, timeout, signal }: WithLockOptions = request.options;
-    const session = await this.#calls.sessions.open({
+    const options = {
       label: label.slice(0, MAX_LABEL_LENGTH),
       ...(ttl === undefined ? {} : { ttl }),
       ...(timeout === undefined ? {} : { timeout }),
       ...(signal === undefined ? {} : { signal }),
-    });
+    };
+    const { terms, metadata } = request;
+    const wait = request.options.try !== true;
+    const command = { type: 'lock', name, wait, metadata, terms, reportsDelay: true } as const;
+    const { session, first } = await this.#calls.sessions.openWithLock(options, command, (work) =>
+      this.cleanUp({ [Symbol.asyncDispose]: () => work }),
+    );
     this.#lockSessions.add(name, session, this);
     try {
-      const hold = await this.#holdIn(name, request, session);
+      const hold = await this.#holdIn(name, { ...request, first }, session);
       hold.fence.ownsSession = true;
       return hold;
     } catch (error) {

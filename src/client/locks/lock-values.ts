@@ -7,6 +7,7 @@ import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { LockDetails, LockOptions, LockPlace, WithLockOptions } from '../api/locks.ts';
 import { withReadableJson } from '../values/readable-json.ts';
+import type { OpenedWithLock } from '../calls/acting-session.ts';
 
 function termsOf(options: LockOptions): LockTerms {
   const { mode, limit, permits, lockDelay } = options;
@@ -62,6 +63,8 @@ export function lockDetails(info: LockInfo, time: number): LockDetails {
 
 /** A request for a lock, validated and encoded before anything is awaited. */
 export interface LockRequest {
+  /** The response, if the request was sent with the opening of its session. */
+  readonly first?: OpenedWithLock['first'];
   readonly options: LockOptions;
   readonly terms: LockTerms;
   readonly metadata: Uint8Array;

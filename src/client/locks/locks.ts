@@ -362,7 +362,7 @@ export class Locks implements HoldHost {
     begunAtMs: number,
   ): Promise<Queued> {
     const calls = this.#calls;
-    const { options, terms, metadata, waitMs = Infinity } = request;
+    const { options, terms, metadata, first, waitMs = Infinity } = request;
     if (terms.delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
     const wait = options.try !== true;
     const reportsDelay = supports(calls.link.level ?? 0, 'entryDelays');
@@ -381,7 +381,8 @@ export class Locks implements HoldHost {
       return calls.after(found, propose);
     };
     try {
-      const { result } = await afterHold(calls, join, begunAtMs + waitMs, end);
+      if (first instanceof HoldfastError) throw first;
+      const { result } = first ?? (await afterHold(calls, join, begunAtMs + waitMs, end));
       const { token, revision, held, delayMs = terms.delayMs } = resultOf(result, 'lock');
       claim.queued(token, delayMs);
       if (delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
