@@ -74,6 +74,8 @@ const EARLIER_ROWS = 'put,get,locks,etcd-put';
 /** The families that can measure an earlier build. */
 const COMPARABLE_ROWS = [
   ...EARLIER_ROWS.split(','),
+  'with-lock',
+  'distant-lock',
   'mixed',
   'transaction',
   'values',

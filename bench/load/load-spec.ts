@@ -12,6 +12,8 @@ export type Operation =
   | 'transaction'
   /** Lock and unlock, with a separate name for each worker. */
   | 'lock'
+  /** The same by `withLock`, which opens and closes a session each time. */
+  | 'with-lock'
   /** Lock and unlock the same name, with a separate session for each worker. */
   | 'contended-lock'
   | 'keep-alive';

@@ -51,6 +51,10 @@ export async function loadOf(spec: LoadSpec, registries: readonly Registry[]): P
       };
     case 'lock':
       return { call: (_, worker) => lockCycle(registryOf(worker), `locks/${worker}`) };
+    case 'with-lock':
+      return {
+        call: (_, worker) => registryOf(worker).withLock(`locks/${worker}`, {}, async () => {}),
+      };
     case 'contended-lock':
       return await contendedLock(spec, registryOf);
     case 'keep-alive':

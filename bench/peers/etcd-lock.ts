@@ -9,6 +9,7 @@ import {
   fieldOf,
   grpcMessage,
   leaseGrantRequest,
+  leaseRevokeRequest,
   lockRequest,
   unlockRequest,
 } from './etcd-messages.ts';
@@ -64,6 +65,19 @@ export async function uncontended(load: EtcdLockLoad): Promise<EtcdLockResult> {
       const { channel, lease } = workers[worker]!;
       await claim(channel, `locks/${worker}`, lease);
       await release(channel, `locks/${worker}`);
+    });
+    return { result, figures: {} };
+  });
+}
+
+/** Like `uncontended`, with a lease for each lock. Its revocation releases the lock. */
+export async function withOwnLease(load: EtcdLockLoad): Promise<EtcdLockResult> {
+  return await withWorkers(load, async (workers) => {
+    const result = await closedLoop(load, async (_, worker) => {
+      const { channel } = workers[worker]!;
+      const lease = await grant(channel);
+      await claim(channel, `locks/${worker}`, lease);
+      await channel.call(ETCD_PATHS.leaseRevoke, grpcMessage(leaseRevokeRequest(lease)));
     });
     return { result, figures: {} };
   });

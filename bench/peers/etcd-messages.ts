@@ -43,6 +43,7 @@ export const ETCD_PATHS = {
   deleteRange: '/etcdserverpb.KV/DeleteRange',
   txn: '/etcdserverpb.KV/Txn',
   leaseGrant: '/etcdserverpb.Lease/LeaseGrant',
+  leaseRevoke: '/etcdserverpb.Lease/LeaseRevoke',
   lock: '/v3lockpb.Lock/Lock',
   unlock: '/v3lockpb.Lock/Unlock',
 } as const;
@@ -66,6 +67,10 @@ export function deleteRequest(key: string): Buffer {
  */
 export function leaseGrantRequest(ttlSeconds: number, lease: number): Buffer {
   return message([1, ttlSeconds], [2, lease]);
+}
+
+export function leaseRevokeRequest(lease: number): Buffer {
+  return message([1, lease]);
 }
 
 /** Puts a key with a lease if the key is absent: the first step of etcd's recipe for a lock. */

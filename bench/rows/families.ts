@@ -3,6 +3,7 @@ import { backups } from './backups.ts';
 import { closedGets, closedPuts } from './closed.ts';
 import { cold } from './cold.ts';
 import { distant } from './distant.ts';
+import { distantLock } from './distant-lock.ts';
 import { embeddedGets, embeddedPuts } from './embedded.ts';
 import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
@@ -15,7 +16,7 @@ import { apply, keys, memory } from './keys.ts';
 import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
 import { apart, get, mixed, put, transaction, values, weakerGets } from './loads.ts';
-import { locks } from './locks.ts';
+import { locks, withLock } from './locks.ts';
 import { recovery } from './recovery.ts';
 import { sessions } from './sessions.ts';
 import { slowDisk } from './slow-disk.ts';
@@ -31,6 +32,7 @@ export const FAMILIES: readonly Family[] = [
   embeddedPuts,
   embeddedGets,
   locks,
+  withLock,
   cold,
   idle,
   idleAged,
@@ -46,6 +48,7 @@ export const FAMILIES: readonly Family[] = [
   failover,
   slowDisk,
   distant,
+  distantLock,
   weakerGets,
   mixed,
   transaction,

@@ -5,20 +5,26 @@ import { connectionsFor } from '../load/load-spec.ts';
 import { latencyFigures, type Figures } from '../measure/figures.ts';
 import type { Contestant } from '../measure/rounds.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
-import { contended, uncontended, type EtcdLockLoad } from '../peers/etcd-lock.ts';
+import { contended, uncontended, withOwnLease, type EtcdLockLoad } from '../peers/etcd-lock.ts';
 import { VALUE_BYTES, type LoadPoint } from './contestants.ts';
 import { isStore, LIMIT_OF_STORE, limitsOfStores } from './loads.ts';
 import { contest, ifEtcd, LOAD_COLUMNS, variantsOf } from './family.ts';
 import type { Bench, Entrant, Family, Variant } from './family.ts';
 
+const IN_ETCD = { lock: uncontended, 'contended-lock': contended, 'with-lock': withOwnLease };
+
 interface LockPoint extends LoadPoint {
-  readonly isContended: boolean;
+  readonly operation: keyof typeof IN_ETCD;
 }
 
 const POINTS: readonly LockPoint[] = [
-  { label: 'uncontended, 1 client', inFlight: 1, isContended: false },
-  { label: 'uncontended, 100 clients', inFlight: 100, isContended: false },
-  { label: 'contended by 100', inFlight: 100, isContended: true },
+  { label: 'uncontended, 1 client', inFlight: 1, operation: 'lock' },
+  { label: 'uncontended, 100 clients', inFlight: 100, operation: 'lock' },
+  { label: 'contended by 100', inFlight: 100, operation: 'contended-lock' },
+];
+const WITH_LOCK_POINTS: readonly LockPoint[] = [
+  { label: 'one at a time', inFlight: 1, operation: 'with-lock' },
+  { label: '100 at once', inFlight: 100, operation: 'with-lock' },
 ];
 
 function ours(bench: Bench, { name, store, build }: Variant): Entrant<LockPoint> {
@@ -29,7 +35,7 @@ function ours(bench: Bench, { name, store, build }: Variant): Entrant<LockPoint>
     const measure = (point: LockPoint): Promise<Figures> =>
       client.load(
         {
-          operation: point.isContended ? 'contended-lock' : 'lock',
+          operation: point.operation,
           endpoints: cluster.endpoints,
           route: 'leader',
           inFlight: point.inFlight,
@@ -60,7 +66,7 @@ async function startEtcd(bench: Bench, program: EtcdProgram): Promise<Contestant
       measureMs,
       onBegun: () => void etcd.cpuMs().then((cpuMs) => (before = cpuMs)),
     };
-    const { result, figures } = await (point.isContended ? contended(load) : uncontended(load));
+    const { result, figures } = await IN_ETCD[point.operation](load);
     return {
       perSecond: result.perSecond,
       ...latencyFigures(result.latency),
@@ -79,9 +85,21 @@ function limits(bench: Bench): Entrant<LockPoint>[] {
   return limitsOfStores(bench).map((entrant) => async () => {
     const pipeline = await entrant();
     const measure = (point: LockPoint, run: number): Promise<Figures> =>
-      pipeline.measure({ ...point, inFlight: point.isContended ? 1 : point.inFlight }, run);
+      pipeline.measure(
+        { ...point, inFlight: point.operation === 'contended-lock' ? 1 : point.inFlight },
+        run,
+      );
     return { name: pipeline.name, measure, stop: () => pipeline.stop() };
   });
+}
+
+function runAll(bench: Bench, family: string, points: readonly LockPoint[]): Promise<void> {
+  const entrants = [
+    ...variantsOf(bench).map((variant) => ours(bench, variant)),
+    ...ifEtcd(bench, (program) => startEtcd(bench, program)),
+    ...limits(bench),
+  ];
+  return contest(bench, family, points, entrants, { rehearsal: points[1]! });
 }
 
 export const locks: Family = {
@@ -95,16 +113,13 @@ export const locks: Family = {
   headline: 'perSecond',
   peerOf: (contestant) => (isStore(contestant) ? 'etcd' : undefined),
   limitOf: (contestant) => (isStore(contestant) ? LIMIT_OF_STORE[contestant] : undefined),
-  run: (bench) =>
-    contest(
-      bench,
-      'locks',
-      POINTS,
-      [
-        ...variantsOf(bench).map((variant) => ours(bench, variant)),
-        ...ifEtcd(bench, (program) => startEtcd(bench, program)),
-        ...limits(bench),
-      ],
-      { rehearsal: POINTS[1]! },
-    ),
+  run: (bench) => runAll(bench, 'locks', POINTS),
+};
+
+export const withLock: Family = {
+  ...locks,
+  name: 'with-lock',
+  about: 'withLock of a free lock; etcd grants a lease, takes the lock, and revokes the lease',
+  columns: LOAD_COLUMNS,
+  run: (bench) => runAll(bench, 'with-lock', WITH_LOCK_POINTS),
 };
