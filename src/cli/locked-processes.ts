@@ -73,7 +73,7 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): Proc
   return [...signalled.values(), ...apart];
 }
 
-function send(pid: number, signal: NodeJS.Signals): void {
+export function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {

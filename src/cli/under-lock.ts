@@ -8,11 +8,19 @@ import type { HeldLock, Registry, Session } from '../client/index.ts';
 import { readClocks } from '../system/index.ts';
 import { EXIT, errorLine, exitCodeOfSignal, ExitError } from './exit.ts';
 import { CommandGuard } from './guarded-command.ts';
-import { ownTerminalSession, signalAll, statOf, type LockedProcesses } from './locked-processes.ts';
+import {
+  ownTerminalSession,
+  send,
+  signalAll,
+  statOf,
+  type LockedProcesses,
+} from './locked-processes.ts';
 import { ignoresHangUp } from './nohup.ts';
 import { familyOf, findFamily, watchProcesses, type ProcessId } from './windows-processes.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
+/** Signals whose meaning the command defines, such as to reopen its logs. */
+const USER_SIGNALS = ['SIGUSR1', 'SIGUSR2'] as const;
 /** The timeout for closing a session. After that it is left to expire. */
 const CLOSE_MS = 500;
 /** Windows takes the start time of a process from a clock that may be this much behind. */
@@ -76,6 +84,8 @@ export async function withGuard<T>(
   { ttl, label, signal }: { ttl: number; label: string; signal: AbortSignal },
   body: (session: Session, guard: CommandGuard) => Promise<T>,
 ): Promise<T> {
+  // While no command runs, these would end this process, or start the inspector of Node.js.
+  for (const one of USER_SIGNALS) process.on(one, ignoreSignal);
   const openedAt = readClocks();
   const session = await registry.openSession({ ttl: `${ttl}ms`, label, signal });
   try {
@@ -140,6 +150,7 @@ export function runUnderLock(
     } catch (error) {
       return fail(error as Error);
     }
+    passOnUserSignals(child);
     const { pid } = child;
     const known = IS_WINDOWS && pid !== undefined ? [{ pid, parent: process.pid, startedAt }] : [];
     guard.protect((target = { ...target, pid, known }));
@@ -160,6 +171,17 @@ export function runUnderLock(
       }
     });
   });
+}
+
+/** Only the command itself gets them: they would end its children, which do not expect them. */
+function passOnUserSignals(child: ChildProcess): void {
+  const { pid } = child;
+  if (pid === undefined) return;
+  const pass = (signal: NodeJS.Signals): void => send(pid, signal);
+  for (const signal of USER_SIGNALS) {
+    process.on(signal, pass);
+    child.once('exit', () => process.off(signal, pass));
+  }
 }
 
 function lockLost(reason: unknown): ExitError {

@@ -179,3 +179,31 @@ test('[CLI-201] a lock that is not free has an exit code of its own', async () =
   const failed = await node.start('lock', 'free', '-E', '75', '--', 'sh', '-c', 'exit 1').result;
   assert.equal(failed.code, 1);
 });
+
+for (const [verb, ...value] of [['lock'], ['elect', 'value']] as const) {
+  test(`[CLI-800] \`holdfast ${verb}\` passes SIGUSR1 and SIGUSR2 on to its command`, async () => {
+    const name = `user-signals/${verb}`;
+    const traps = `trap 'echo one' USR1; trap 'echo two' USR2; trap 'exit 7' TERM`;
+    const work = `sleep 20 & ${traps}; echo begun; while kill -0 $!; do wait; done`;
+    const running = node.start(verb, name, ...value, '--', 'sh', '-c', work);
+    await running.printed(/begun/);
+    const waiter = node.start(verb, name, ...value, '--', 'echo', 'next');
+    await until(
+      'the waiter',
+      async () => JSON.parse(await node.ok('locks', name, '-w', 'json'))[0].waiting,
+    );
+    for (const [signal, line] of [
+      ['SIGUSR1', /one/],
+      ['SIGUSR2', /two/],
+    ] as const) {
+      waiter.kill(signal);
+      running.kill(signal);
+      await running.printed(line);
+    }
+    running.kill('SIGTERM');
+    const [first, second] = [await running.result, await waiter.result];
+    assert.deepEqual([first.code, first.stdout], [7, 'begun\none\ntwo\n']);
+    assert.deepEqual([second.code, second.stdout], [0, 'next\n']);
+    assert.doesNotMatch(first.stderr + second.stderr, /Debugger|inspector/);
+  });
+}

@@ -51,7 +51,9 @@ parent. On a terminal, a process is missed if its parent has exited and its envi
 HOLDFAST_LOCK_MARKS. Work under sudo, ssh or docker is out of reach. Nothing is killed on a frozen
 host, or if the watchdog process is killed along with \`holdfast\`. So pass the fencing token to the
 resource that the lock guards. Each holder gets a higher token than the previous one: a resource is
-safe if it rejects a token lower than the highest it has seen.`;
+safe if it rejects a token lower than the highest it has seen.
+
+SIGUSR1 and SIGUSR2 are passed on to the command's own process, and ignored until it starts.`;
 
 function addLock(program: Command): void {
   program
