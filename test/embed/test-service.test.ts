@@ -105,3 +105,19 @@ test("[SERVICE-8] it takes over a program's own service, and opens nothing", asy
   assert.throws(() => testService(own), /is in use/);
   assert.throws(() => testService({ nwo: now } as never), /nwo/);
 });
+
+test('[LOCK-300] a service leads again after a loss, until it stops', async () => {
+  const node = testService();
+  const terms: { token: number; signal: AbortSignal }[] = [];
+  const lead = node.registry.election('n').lead('a', (term) => terms.push(term));
+  await node.advance('1m');
+  await node.registry.breakLock('n', terms[0]!.token, 'test');
+  await node.advance('1s');
+  assert.deepEqual(
+    terms.map(({ signal }) => signal.aborted),
+    [true, false],
+  );
+  await node.stop();
+  await lead;
+  assert.equal(terms[1]!.signal.aborted, true);
+});

@@ -62,6 +62,20 @@ export interface Leadership extends AsyncDisposable {
   resign(options?: CallOptions): Promise<void>;
 }
 
+/** Options of `lead`. */
+export interface LeadOptions extends Pick<
+  CampaignOptions,
+  'ttl' | 'timeout' | 'lockDelay' | 'metadata'
+> {
+  /** Stops the candidate. A leader resigns once its function has ended. */
+  readonly signal?: AbortSignal;
+}
+
+/** The work of a leader. Its `signal` also aborts when `lead` is stopped. */
+export type LeadFunction = (
+  leadership: Pick<Leadership, 'name' | 'session' | 'token' | 'signal' | 'proclaim'>,
+) => unknown;
+
 /**
  * An election with at most one leader at a time. Candidates wait in the queue of the lock with the
  * election's name, and the holder of the lock leads. The leader proclaims its value in the key of
@@ -74,12 +88,23 @@ export interface Election {
    */
   campaign(value: Value, options?: CampaignOptions): Promise<Leadership>;
   /**
+   * Campaigns, and calls `body` each time that this candidate is elected. It leads until the signal
+   * of `body` aborts, even if `body` returns earlier. After a loss it waits for `body` to end, and
+   * campaigns again, through any outage.
+   *
+   * Resolves once `options.signal` or the close of the client has stopped it. Rejects if a campaign
+   * cannot succeed, as with `denied`. If `body` throws while it leads, it resigns and rejects,
+   * unless that is Holdfast's error for an outage or a loss: then it warns, and campaigns again.
+   */
+  lead(value: Value, body: LeadFunction, options?: LeadOptions): Promise<void>;
+  /**
    * The current leader. Undefined when there is none, or when it has not proclaimed a value yet.
    */
   leader(options?: ReadOptions): Promise<ElectionLeader | undefined>;
   /**
    * Yields the current leader, if any, then every new leader, proclamation and vacancy in order. If
-   * the history that it needs has been compacted, it continues with the current leader.
+   * the history that it needs has been compacted, it continues with the current leader. Like a
+   * watch, it outlasts any outage.
    */
   observe(options?: ObserveOptions): AsyncIterable<ElectionEvent>;
 }

@@ -23,24 +23,33 @@ import type {
   ElectionEvent,
   ElectionLeader,
   Leadership,
+  LeadFunction,
+  LeadOptions,
   ObserveOptions,
 } from '../api/elections.ts';
-import type { ReadOptions, RegistryRecord } from '../api/keys.ts';
+import type { ReadOptions } from '../api/keys.ts';
 import type { Registry } from '../api/registry.ts';
 import type { Comparison } from '../api/transactions.ts';
-import type { WatchEvent } from '../api/watches.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { throwAsUnknown } from '../link/errors.ts';
-import { watchKeys } from '../watches/open-watch.ts';
-import { withReadableJson } from '../values/readable-json.ts';
+import type { Candidates } from '../elections/lead.ts';
+import { leaderOf, observe } from '../elections/observe.ts';
 
 export class RegistryElection implements Election {
   readonly #registry: Registry;
   readonly #calls: RegistryCalls;
   readonly #lockCalls: LockCalls;
+  readonly #candidates: Candidates;
   readonly #name: Key;
 
-  constructor(registry: Registry, calls: RegistryCalls, lockCalls: LockCalls, name: Key) {
+  constructor(
+    registry: Registry,
+    calls: RegistryCalls,
+    lockCalls: LockCalls,
+    candidates: Candidates,
+    name: Key,
+  ) {
+    this.#candidates = candidates;
     this.#calls = calls;
     this.#registry = registry;
     this.#lockCalls = lockCalls;
@@ -76,57 +85,12 @@ export class RegistryElection implements Election {
     return leaderOf(await this.#registry.get(this.#name, options));
   }
 
-  async *observe(options: ObserveOptions = {}): AsyncGenerator<ElectionEvent, void, undefined> {
-    knownOptions('observe', options);
-    const { signal } = options;
-    const until = signal === undefined ? {} : { signal };
-    const key = encodeKey(this.#name, 'name');
-    let last: ElectionLeader | undefined;
-    for (;;) {
-      if (isAborted(signal)) return;
-      try {
-        const from = await this.#registry.revision(until);
-        const current = await this.#leaderAt(from, until);
-        if (current !== undefined && current.revision !== last?.revision) {
-          yield eventOf(last, current);
-        } else if (current === undefined && last !== undefined) {
-          yield { type: 'vacant', revision: from };
-        }
-        last = current;
-        // Unlike `Registry.watch`, this one ends at a recovery, so that the leader is read again.
-        for await (const event of watchKeys(this.#calls, key, `${key}\0`, from + 1, signal)) {
-          const next = await this.#follow(event, last, until);
-          if (next !== undefined) yield next;
-          if (next !== undefined) last = next.type === 'vacant' ? undefined : next.leader;
-        }
-        return;
-      } catch (error) {
-        if (isAborted(signal)) return;
-        if (!isOneOf(error, 'compacted', 'overrun')) throw error;
-      }
-    }
+  lead(value: Value, body: LeadFunction, options: LeadOptions = {}): Promise<void> {
+    return this.#candidates.lead(this, value, body, options);
   }
 
-  /**
-   * Converts a watch event on the election's key to an election event. Returns undefined if the
-   * leadership is unaffected, as when the session that wrote the key was not the leader.
-   */
-  async #follow(
-    event: WatchEvent,
-    last: ElectionLeader | undefined,
-    until: CallOptions,
-  ): Promise<ElectionEvent | undefined> {
-    const { revision } = event;
-    if (event.type === 'delete') {
-      return last === undefined ? undefined : { type: 'vacant', revision };
-    }
-    const leader = await this.#leaderAt(revision, until);
-    return leader === undefined ? undefined : eventOf(last, leader);
-  }
-
-  async #leaderAt(revision: number, until: CallOptions): Promise<ElectionLeader | undefined> {
-    if (revision === 0) return undefined;
-    return leaderOf(await this.#registry.get(this.#name, { revision, ...until }));
+  observe(options: ObserveOptions = {}): AsyncGenerator<ElectionEvent, void, undefined> {
+    return observe(this.#registry, this.#calls, this.#name, options);
   }
 }
 
@@ -290,28 +254,6 @@ class LeadershipHandle implements Leadership {
       known?.message ?? `this session is no longer the leader of '${this.name}': campaign again`;
     throw new HoldfastError(known?.code ?? 'not-held', message, { outcome, cause });
   }
-}
-
-/**
- * Returns the leader from the record of the election's key. Returns undefined unless the session
- * that owns the key also holds the lock.
- */
-function leaderOf(record: RegistryRecord | undefined): ElectionLeader | undefined {
-  const lock = record?.lock;
-  if (record === undefined || lock === undefined || lock.session !== record.session) {
-    return undefined;
-  }
-  const { session, token } = lock;
-  const { value, modRevision: revision } = record;
-  return withReadableJson({ session, token, value, revision, text: () => record.text() });
-}
-
-function eventOf(last: ElectionLeader | undefined, leader: ElectionLeader): ElectionEvent {
-  return { type: last?.token === leader.token ? 'proclaimed' : 'elected', leader };
-}
-
-function isAborted(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true;
 }
 
 function timeoutOf({ timeout }: CallOptions): CallOptions {

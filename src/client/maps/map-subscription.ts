@@ -14,6 +14,8 @@ import {
 import { sharedController } from '../time/waiting.ts';
 import type { MapEvent, MapSubscribeOptions, MapSubscription } from '../api/maps.ts';
 import type { Watch } from '../api/watches.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
+import type { CallOptions } from '../api/common.ts';
 
 /**
  * The start of a subscription: the initial entries, if requested, and the watch for later changes.
@@ -100,21 +102,25 @@ export class MapFeed<T> implements MapSubscription<T> {
 
   async #beginWhole(): Promise<Beginning<T>> {
     const { map } = this.#access.ref;
-    const { records, revision } = await this.#access.all({ signal: this.#controller.signal });
+    const { records, revision } = await this.#read((until) => this.#access.all(until));
     const snapshot = records.map((record) => recordChange(map, record, this.#decode));
     return { snapshot, revision, watch: this.#watch(revision + 1) };
   }
 
   async #beginAt(from: number): Promise<Beginning<T>> {
-    const { createRevision, asOf } = await this.#access.details({
-      signal: this.#controller.signal,
-    });
+    const { createRevision, asOf } = await this.#read((until) => this.#access.details(until));
     // The map existed at revision `asOf`. Start the watch no later than `asOf + 1`, so that it
     // cannot miss the map being dropped. Start it no earlier than the map's creation, since older
     // entries belong to a former map of this name.
     const wanted = from === 0 ? asOf + 1 : Math.max(from, createRevision);
     const watch = this.#watch(Math.min(wanted, asOf + 1));
     return { snapshot: [], revision: wanted - 1, watch };
+  }
+
+  /** Retries a read through outages, which the watch outlasts too. */
+  #read<R>(call: (until: CallOptions) => Promise<R>): Promise<R> {
+    const { signal } = this.#controller;
+    return retryWithBackoff(() => call({ signal }), this.#access.calls.environment, signal);
   }
 
   #watch(from: number): Watch {
@@ -157,9 +163,10 @@ export class MapFeed<T> implements MapSubscription<T> {
   async #isOver(error: unknown): Promise<boolean> {
     if (!(error instanceof HoldfastError) || !ENDED_BY_SIZE_OR_AGE.has(error.code)) return false;
     try {
-      await this.#access.details();
+      await this.#read((until) => this.#access.details(until));
       return false;
     } catch (gone) {
+      if (this.#controller.signal.aborted) return true;
       return gone instanceof HoldfastError && gone.code === 'no-such-map';
     }
   }

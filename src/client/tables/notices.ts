@@ -200,9 +200,11 @@ export class NoticeStream implements Notices {
   }
 
   async #begin({ session }: NoticeOptions): Promise<ActingSession> {
-    const { sessions } = this.#calls;
-    const chosen = sessions.sessionFor(session, this.#deadline(this.#end.signal), true);
-    const acting = await this.#end.race(Promise.resolve(chosen));
+    const { sessions, environment } = this.#calls;
+    const { signal } = this.#end;
+    const choose = async (): Promise<ActingSession> =>
+      sessions.sessionFor(session, this.#deadline(signal), true);
+    const acting = await this.#end.race(retryWithBackoff(choose, environment, signal));
     const unsettled = await this.#consumers.claim(acting.session, this, this.#end);
     this.#session = acting.session;
     // Before reading the first page, acknowledge the notices that the session's previous stream

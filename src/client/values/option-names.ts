@@ -18,7 +18,7 @@ import type {
 import type { AnyMapOptions } from '../api/any-map-options.ts';
 import type { BackupOptions, SaveOptions } from '../api/backup.ts';
 import type { CallOptions } from '../api/common.ts';
-import type { CampaignOptions, ObserveOptions } from '../api/elections.ts';
+import type { CampaignOptions, LeadOptions, ObserveOptions } from '../api/elections.ts';
 import type { TreeCompareOptions, TreeLockOptions, TreeNodeOptions } from '../api/hash-trees.ts';
 import type { ChangesOptions } from '../api/history.ts';
 import type {
@@ -69,6 +69,13 @@ const waiting = { try: true, wait: true, metadata: true, lockDelay: true } as co
 const hold = { ...waiting, mode: true, limit: true, permits: true } as const;
 const campaign: Names<CampaignOptions> = { ...write, ttl: true, ...waiting };
 const lock: Names<LockOptions> = { ...write, ...hold };
+const lead: Names<LeadOptions> = {
+  signal: true,
+  timeout: true,
+  ttl: true,
+  lockDelay: true,
+  metadata: true,
+};
 const observe: Names<ObserveOptions> = { signal: true };
 const saveBackup: Names<SaveOptions> = { force: true, onProgress: true };
 const map: Names<MapOptions> = { ...write, persist: true, prune: true, onInvalid: true };
@@ -164,6 +171,7 @@ export type KindOfCall =
   | 'session'
   | 'watch'
   | 'machineWatch'
+  | 'lead'
   | 'observe'
   | 'table'
   | 'store'
@@ -202,6 +210,7 @@ const KNOWN: Readonly<Record<KindOfCall, OptionNames>> = {
   session: optionNames<SessionOptions>(session),
   watch: optionNames<WatchOptions>(watch),
   machineWatch: optionNames<MachineWatchOptions>(machineWatch),
+  lead: optionNames<LeadOptions>(lead),
   observe: optionNames<ObserveOptions>(observe),
   table: optionNames<TableOptions>(table),
   store: optionNames<StoreOptions>(store),
