@@ -54,6 +54,20 @@ export const repeatMutants: readonly Mutant[] = [
     replacement: '0',
   },
   {
+    id: 'again-opening',
+    breaks: 'a duplicate of an opening command opens a second session',
+    file: 'src/registry/store/tickets.js',
+    text: 'this.#open.set(id, session);',
+    replacement: '',
+  },
+  {
+    id: 'again-opening-ended',
+    breaks: 'an opening command is executed again after its session has ended',
+    file: 'src/registry/store/tickets.js',
+    text: 'if (spent.has(ticket.id))',
+    replacement: 'if (false)',
+  },
+  {
     id: 'again-snapshot',
     breaks: 'a duplicate snapshot replaces a newer state',
     file: SNAPSHOT_RECEIVING,

@@ -27,7 +27,7 @@ export function sessionToActIn(
   if (earlier !== undefined) return earlier;
   const verdict = tickets.classify(ticket, state.store.revision);
   if (verdict === 'spent') {
-    const text = 'the session of an earlier attempt of this write has ended, or was refused';
+    const text = 'the session of an earlier attempt of this write has ended, or was rejected';
     return registryError('session-expired', `${text}: read before you repeat the write`);
   }
   const disorder = checkOrder(state, header);

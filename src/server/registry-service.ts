@@ -258,16 +258,9 @@ export class RegistryService {
     }
     const { id, clusterId } = this.#options.node.status();
     const { clusterName } = this.#options;
-    const { address: leaderAddress, level, members, revision } = this.#leaderNotice();
-    connection.start({
-      nodeId: id,
-      clusterName,
-      clusterId,
-      leaderAddress,
-      level,
-      members,
-      revision,
-    });
+    const notice = this.#leaderNotice();
+    const { address: leaderAddress } = notice;
+    connection.start({ ...notice, nodeId: id, clusterName, clusterId, leaderAddress });
   }
 
   /** The keys with which nodes log in to each other; see `Logins.nodeKeys`. */

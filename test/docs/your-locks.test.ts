@@ -15,7 +15,7 @@ const listings = (name: string): string[] =>
 const [unfenced = '', fenced = ''] = listings('counter.js');
 const isLong = process.env.HOLDFAST_LONG === '1';
 /** A longer sweep: `LOCK_SEEDS=1..500 TEST_TIMEOUT_S=0 node test/run.mjs test/docs/your-locks`. */
-const seeds = process.env.LOCK_SEEDS ?? (isLong ? '2..6' : '2');
+const seeds = process.env.LOCK_SEEDS ?? (isLong ? '2..6' : '3');
 
 function withListings<T>(counter: string, work: (directory: string) => T | Promise<T>): Promise<T> {
   return inPackage((directory) => {

@@ -94,7 +94,7 @@ export interface ClientSessions {
   open(options: SessionOptions): Promise<Session & ActingSession>;
   /**
    * Like `open`, and requests a lock in the same command if the cluster can do that.
-   * @param cleanUp is awaited before a rejection, with the removal of what the command may have left
+   * @param cleanUp is awaited before a rejection, with the removal of what may be left
    */
   openWithLock(
     options: SessionOptions,

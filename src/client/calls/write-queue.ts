@@ -99,7 +99,7 @@ export class WriteQueue {
     return this.#end.next === this.#end;
   }
 
-  /** Records a write that may still take effect, but must not after those that are made from now. */
+  /** Records a write that may still take effect, but must not after any later write. */
   abandon(write: Numbered): void {
     this.#entrance.abandoned = [...this.#entrance.abandoned, write];
   }

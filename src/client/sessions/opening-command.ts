@@ -56,7 +56,7 @@ export class OpeningCommand implements UnopenedSession {
       // A lock can be requested again: an entry of an earlier session has ended with that session.
       return this.opening.ticket.isForLock ? { type: 'unsent' } : { type: 'failed', error };
     }
-    // A rejection without a session may concern either half. Two commands tell them apart.
+    // A rejection without a session may concern either half. Two commands show which.
     const isFinal = isOpen
       ? code !== 'sequence-too-old'
       : code === 'aborted' || TRANSIENT_CODES.has(code);

@@ -201,7 +201,7 @@ export class SessionChoice implements ClientSessions {
     if (!this.#own.isMissing) return undefined;
     const { settings, environment, knownRevision } = this.#calls;
     if (!settings.exactlyOnce || environment.now() < this.#fullUntilMs) return undefined;
-    // Without a revision, the registry may be unable to tell a retry from a late duplicate.
+    // Without a revision, the registry may have to treat a retry as a late duplicate.
     if (knownRevision === 0 || !isBatchable(command)) return undefined;
     const opening = this.#openingCommand(this.#ownRequest, command);
     if (opening === undefined) return undefined;

@@ -11,7 +11,7 @@ export interface CapturedTickets {
   readonly revisions: readonly (readonly [id: ByteString, revision: number])[];
 }
 
-/** The last one to two generations of tickets whose sessions have ended, or were refused. */
+/** The last one to two generations of tickets whose sessions have ended, or were rejected. */
 class SpentTickets {
   /** Above the revision of every ticket that was forgotten. */
   floor = 0;
@@ -36,7 +36,7 @@ class SpentTickets {
 
 export class Tickets {
   readonly #open = new Map<ByteString, SessionId>();
-  /** Those of writes, then those of locks, which are so many that they would push the others out. */
+  /** Those of writes, then those of locks, whose number would push the others out. */
   readonly #spent = [new SpentTickets(), new SpentTickets()] as const;
 
   /** The open session that the ticket has opened. */

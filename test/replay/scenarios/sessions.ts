@@ -46,6 +46,38 @@ function retries(log: Recorder): void {
 
 const after = (session: SessionId, sequence: number) => ({ after: { session, sequence } });
 
+/** Opening commands: new, repeated, rejected, after their session's end, and forgotten. */
+function openings(log: Recorder): void {
+  const request = { ttlMs: 10_000, label: 'l', metadata: new Uint8Array(1), trapExits: false };
+  const opens = (id: number, isForLock = false, revision = 0, ttlMs = request.ttlMs) => ({
+    opening: {
+      ticket: { id: String(id).padStart(16), revision, isForLock },
+      request: { ...request, ttlMs },
+    },
+  });
+  const session = log.index as SessionId;
+  log.each([put('a'), put('b'), openSession()], opens(1));
+  log.each([lock('l'), lock('l')], opens(2, true));
+  log.send(put('a'), { ...opens(3), session });
+  for (const sequence of [2, 1]) log.send(put('a'), { ...opens(3), ...after(session, sequence) });
+  log.send(put('a'), opens(4, false, 1e6));
+  log.checkpoint();
+  log.send({ type: 'closeSession', session });
+  // A rejected session spends its ticket. The 2,048th pushes the first ones out.
+  log.withoutCheckpoints(() => {
+    for (let i = 0; i < 2_046; i++) log.send(put('a'), opens(10 + i, false, 0, 0));
+  });
+  for (const sender of [
+    opens(1),
+    opens(5, false, 0, 0),
+    opens(1),
+    opens(6, false, 1),
+    opens(7, true),
+  ]) {
+    log.send(put('a'), sender);
+  }
+}
+
 /** Ordered commands that arrive early, in their turn, again, and late. */
 function writeOrder(log: Recorder): void {
   const [a, b] = [log.session(), log.session()];
@@ -180,5 +212,6 @@ export const SESSIONS: readonly Scenario[] = [
   { name: 'hash trees', since: 1, write: trees },
   { name: 'leases', since: 3, write: leases },
   { name: 'write order', since: 5, write: writeOrder },
+  { name: 'opening commands', since: 6, write: openings },
   { name: 'fences', since: 5, write: fences },
 ];
