@@ -120,6 +120,8 @@ test('[API-940] a client follows restores that it missed, and never goes back', 
 
   await third.stop();
   await using returned = await start({ a }, store);
+  // A read goes first: a write on the connection that has just closed would be in doubt.
+  assert.equal((await failure(client.registry.get('k'))).code, 'wrong-cluster');
   const error = await failure(client.registry.put('k', 'back'));
   assert.deepEqual([error.code, error.outcome], ['wrong-cluster', 'not-applied']);
   assert.match(error.message, /which a restore has replaced/);

@@ -1,11 +1,12 @@
-import { oneLine, shownRejection } from '../../base/index.ts';
+import { type HoldfastError, oneLine, shownRejection } from '../../base/index.ts';
 import type { CallTiming, Environment } from '../../node/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
-import { decodeResult } from '../../registry/index.ts';
+import { decodeResult, denialIn, splitOpened } from '../../registry/index.ts';
 import { describeClient, type ConnectedClient } from '../requests/connected-client.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { OpenCall, OpenRequest } from '../requests/open-request.ts';
 import { readCommand } from '../requests/read-command.ts';
+import { errorOfRejection } from '../requests/request-rules.ts';
 import { LogRateLimit } from './log-rate-limit.ts';
 import { describeStages, describeRequest } from './slow-request.ts';
 
@@ -36,10 +37,11 @@ export class RequestLog {
    * minus `open.begunAt`, which is meaningless for a request served at once, such as `status`.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void {
+    const error = response.type === 'error' ? response : denialOfOpening(open, response);
     if (open.type === 'call' && open.action !== undefined) {
       this.#acted(open.action, open, response, client);
-    } else if (response.type === 'error' && response.code === 'denied') {
-      this.#wasDenied(open, shownRejection(response.message), client);
+    } else if (error?.code === 'denied') {
+      this.#wasDenied(open, shownRejection(error.message), client);
     } else if (open.type === 'call' && this.#clock.hasPassed(this.#slowMs, open.begunAt)) {
       this.#wasSlow(open, response, client);
     }
@@ -76,6 +78,15 @@ export class RequestLog {
     const failed = failure === undefined ? '' : `; it failed: ${failure.code}`;
     this.#environment.log('warn', `slow request: ${what} took ${stages}${failed}`, true);
   }
+}
+
+/** The denial of an opening command is no error response, since its client needs the session. */
+function denialOfOpening(open: OpenRequest, response: Response): HoldfastError | undefined {
+  const isResult =
+    response.type === 'ok' && open.type === 'call' && open.request.type === 'propose';
+  const opened = isResult ? splitOpened(response.payload) : undefined;
+  const denial = opened && denialIn(opened.result);
+  return denial && errorOfRejection(denial);
 }
 
 /**
