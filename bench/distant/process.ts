@@ -35,7 +35,8 @@ const node = await Holdfast.start({
   create: megabytes !== undefined,
   ...(megabytes !== undefined && { restore: await backupOf(megabytes) }),
   store: new FileLogStore({ path }),
-  settings: { voteDelayMs: 1 },
+  // Releases without services give votes at once, and reject this setting.
+  settings: 'service' in Holdfast ? { voteDelayMs: 1 } : {},
   log,
 });
 process.on('message', () => process.send!(node.status()));
