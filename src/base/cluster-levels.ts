@@ -134,6 +134,8 @@ const FEATURES = {
   jobRetention: 6,
   /** The first command of a session can open it. */
   openingCommands: 6,
+  /** The close of a session can depend on a lock, and so prove that it has lasted. */
+  conditionalClose: 6,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

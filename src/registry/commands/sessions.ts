@@ -85,6 +85,14 @@ export function closeSession(
 ): Progress {
   const session = context.state.store.sessions.get(command.session);
   if (session === undefined) return unknownSession(command.session);
+  if (command.ifHeld !== undefined) {
+    const { name, token } = command.ifHeld;
+    // The message names no other holder, since a close needs no permission for the lock.
+    if (context.state.store.locks.queue(name)?.heldWith(token)?.session !== command.session) {
+      const text = `session ${command.session} no longer holds lock ${show(name)}`;
+      return registryError('not-held', `${text} with token ${token}`);
+    }
+  }
   const endings = new EndingSessions(context);
   endings.add(session, 'closed');
   return after(endSessions(endings), () => ({ type: 'done', revision: context.state.commit() }));

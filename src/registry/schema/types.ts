@@ -152,7 +152,12 @@ export type RegistryCommand =
   | ({ readonly type: 'openSession' } & SessionRequest)
   /** Opens a session with a lease id that no other session has. Needs level 3. */
   | ({ readonly type: 'openLease'; readonly lease: LeaseId } & SessionRequest)
-  | { readonly type: 'closeSession'; readonly session: SessionId }
+  | {
+      readonly type: 'closeSession';
+      readonly session: SessionId;
+      /** Rejects the command unless the session holds this lock. Needs level 6. */
+      readonly ifHeld?: { readonly name: ByteString; readonly token: FencingToken };
+    }
   /** Proposed by the leader: these sessions were not kept alive. */
   | { readonly type: 'expireSessions'; readonly sessions: readonly SessionId[] }
   /**

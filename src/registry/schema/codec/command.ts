@@ -177,10 +177,17 @@ const forms: CommandForms<RegistryCommand> = {
   closeSession: {
     number: 8,
     isLogged: true,
-    write(writer, { session }) {
+    levelOf: ({ ifHeld }) => (ifHeld === undefined ? FIRST_LEVEL : levelFor('conditionalClose')),
+    write(writer, { session, ifHeld }) {
       writer.varint(session);
+      if (ifHeld !== undefined) writer.byteString(ifHeld.name).varint(ifHeld.token);
     },
-    read: (reader) => ({ type: 'closeSession', session: reader.varint() as SessionId }),
+    read(reader, level) {
+      const plain = { type: 'closeSession', session: reader.varint() as SessionId } as const;
+      if (reader.remaining === 0 || !supports(level, 'conditionalClose')) return plain;
+      const ifHeld = { name: reader.byteString(), token: reader.varint() as FencingToken };
+      return { ...plain, ifHeld };
+    },
   },
   expireSessions: {
     number: 9,
