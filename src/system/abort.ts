@@ -71,17 +71,38 @@ export function checkOnRead(
   check: () => void,
   onRead?: () => void,
 ): AbortSignal {
-  const read = (name: 'aborted' | 'reason'): unknown => {
-    if (!Reflect.get(AbortSignal.prototype, 'aborted', signal)) check();
-    onRead?.();
-    return Reflect.get(AbortSignal.prototype, name, signal);
-  };
-  const throwIfAborted = (): void => {
-    if (signal.aborted) throw signal.reason;
-  };
-  return Object.defineProperties(signal, {
-    aborted: { get: () => read('aborted'), configurable: true },
-    reason: { get: () => read('reason'), configurable: true },
-    throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
-  });
+  Object.defineProperty(signal, CHECKS, { value: { check, onRead }, configurable: true });
+  return Object.defineProperties(signal, CHECKED);
+}
+
+const CHECKS = Symbol('checks');
+type Checked = AbortSignal & { readonly [CHECKS]: { check(): void; onRead?(): void } };
+
+/** All signals share these functions. With its own, each would take about 1 KB more. */
+const CHECKED: PropertyDescriptorMap = {
+  aborted: {
+    get(this: Checked) {
+      return read(this, 'aborted');
+    },
+    configurable: true,
+  },
+  reason: {
+    get(this: Checked) {
+      return read(this, 'reason');
+    },
+    configurable: true,
+  },
+  throwIfAborted: {
+    value(this: Checked) {
+      if (this.aborted) throw this.reason;
+    },
+    configurable: true,
+    writable: true,
+  },
+};
+
+function read(signal: Checked, name: 'aborted' | 'reason'): unknown {
+  if (!Reflect.get(AbortSignal.prototype, 'aborted', signal)) signal[CHECKS].check();
+  signal[CHECKS].onRead?.();
+  return Reflect.get(AbortSignal.prototype, name, signal);
 }
