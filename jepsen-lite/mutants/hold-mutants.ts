@@ -5,16 +5,16 @@ const bugs: readonly Mutant[] = [
   {
     id: 'hold-nested',
     breaks: 'the end of a nested hold releases the lock',
-    file: 'src/client/locks/hold.js',
-    text: 'this.#claim.isShared() || this.#fence.functions > 0',
-    replacement: 'false',
+    file: 'src/client/locks/transitions.js',
+    text: 'if (isPinned(entry, token))',
+    replacement: 'if (false)',
   },
   {
     id: 'hold-unfenced',
     breaks: 'the former holder of a lock changes its key',
     file: 'src/client/locks/fences.js',
-    text: 'const isOfSession = ref === undefined ?',
-    replacement: 'const isOfSession = true ? false : ref === undefined ?',
+    text: 'const user = fenceOf(entry.state, takesLock);',
+    replacement: 'const user = undefined;',
   },
   {
     id: 'leader-unleased',

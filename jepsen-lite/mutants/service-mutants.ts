@@ -140,7 +140,7 @@ export const serviceMutants: readonly Mutant[] = [
     id: '41',
     breaks: 'a client that stops waiting for a lock stays in the queue',
     file: 'src/client/locks/locks.js',
-    text: 'await this.untilRemoved(place, () => this.#leave(place));',
+    text: 'await cleanup.release(this.place(token));',
     replacement: ';',
     workload: 'lock',
   },

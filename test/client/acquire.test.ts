@@ -163,11 +163,11 @@ test('[LOCK-122] a lock taken inside itself is waited for with one warning', asy
   time.warn = (text) => void warnings.push(text);
   const outer = registry.withLock('n', {}, () => registry.withLock('n', {}, async () => 1));
   outer.catch(() => undefined);
-  await time.advance(4_000);
-  assert.deepEqual(warnings, []);
+  await time.advance(100);
+  assert.equal(warnings.length, 1);
   await time.advance(60_000);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0]!, /waited 5 s for lock 'n', .* pass \{ session: lock\.session \}$/);
+  assert.match(warnings[0]!, /lock 'n' inside the function .* pass \{ session: lock\.session \}$/);
   await time.until(registry.close());
 });
 

@@ -2,11 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
-import { Locks } from '../../src/client/locks/locks.ts';
-import { NO_SESSION } from '../../src/client/calls/acting-session.ts';
 import type { HoldfastError } from '../../src/client/index.ts';
 import { decodeResult, encodeCommand, type SessionId } from '../../src/registry/index.ts';
-import { callsOver } from './support/calls.ts';
 import { failure, harness } from './support/harness.ts';
 
 test("[LOCK-102] a lock waits for space in its session's window of results", async () => {
@@ -36,21 +33,12 @@ test('[LOCK-102] so does a write whose number is too far above the acknowledged 
 });
 
 test('[LOCK-103] a lock that can no longer be watched counts as lost', async () => {
-  const { time, link } = harness();
-  const place = {
-    name: 'n',
-    session: 7 as SessionId,
-    token: 9 as never,
-    mode: 'exclusive',
-  } as const;
+  const { time, link, registry } = harness();
   link.watch = () => {
     throw new TypeError('broken');
   };
-  const locks = new Locks(callsOver(link, time));
-  const lock = { ...place, revision: 1 };
-  const losses: HoldfastError[] = [];
-  const watching = locks.watchForLoss(lock, NO_SESSION, (error) => losses.push(error));
-  await time.advance(10);
+  const { signal } = await time.until(registry.lock('n'));
+  const losses = [signal.reason as HoldfastError];
   assert.deepEqual(
     losses.map(({ code, outcome }) => [code, outcome]),
     [['internal', 'unknown']],
@@ -59,7 +47,6 @@ test('[LOCK-103] a lock that can no longer be watched counts as lost', async () 
     losses[0]?.message ?? '',
     /lock 'n' may be lost, since it can no longer be watched: broken/,
   );
-  watching.dispose();
 });
 
 test('[LOCK-100] [SESS-90] long queues are read completely; waiters do not read them', async () => {

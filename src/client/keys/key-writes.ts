@@ -25,7 +25,7 @@ interface KeyLocks {
       command: Command,
       session: SessionRef | undefined,
     ): Command | Promise<never>;
-    rejected(command: KeyCommand, error: unknown): Promise<never>;
+    rejected(command: KeyCommand, session: SessionRef | undefined, error: unknown): Promise<never>;
   };
   /** Sends a put with `lock`, and counts its hold. */
   put(
@@ -58,7 +58,7 @@ export function putKey(
     if (command.lock) return locks.put(fenced, session, deadline).then(putRecord);
     const put = calls.proposeFor(fenced, session, deadline, command.ephemeral, putRecord);
     if (fenced === command) return put;
-    return put.catch((error: unknown) => locks.fences.rejected(fenced, error));
+    return put.catch((error: unknown) => locks.fences.rejected(fenced, session, error));
   } catch (error) {
     return Promise.reject(error);
   }
@@ -86,6 +86,6 @@ export async function changeKey(
     return viewToReadRecord(resultOf(result, 'key').view);
   } catch (error) {
     if (error instanceof HoldfastError && error.code === 'not-found') return undefined;
-    return await locks.fences.rejected(fenced, error);
+    return await locks.fences.rejected(fenced, options.session, error);
   }
 }

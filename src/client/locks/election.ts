@@ -1,18 +1,13 @@
 /** Leader election, built on a lock and the key of the same name. */
-import {
-  byteStringToBytes,
-  type ErrorCode,
-  HoldfastError,
-  type Outcome,
-  SharedCall,
-} from '../../base/index.ts';
+import { type ErrorCode, HoldfastError, type Outcome, SharedCall } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { compare } from '../transactions/compares.ts';
 import { sharedController } from '../time/waiting.ts';
 import type { Hold } from './hold.ts';
 import type { LockCalls } from './lock-calls.ts';
-import type { Locks } from './locks.ts';
+import { commitThrough } from '../transactions/commit.ts';
+import { transaction } from '../transactions/transaction.ts';
 import { invalidOptions, lockRequest } from './lock-values.ts';
 import { encodeKey, encodeValue } from '../values/records.ts';
 import { op } from '../transactions/operations.ts';
@@ -64,19 +59,15 @@ export class RegistryElection implements Election {
     // No warning of a deadlock: candidates in one process may wait for each other indefinitely.
     const request = { ...lockRequest(options), mayBlockItself: false };
     const label = `election ${typeof this.#name === 'string' ? this.#name : 'of bytes'}`;
-    const hold = await this.#lockCalls.hold(encodeKey(this.#name, 'name'), request, label);
-    const leadership = new LeadershipHandle(
-      this.#registry,
-      this.#lockCalls.locks,
-      this.#name,
-      hold,
-    );
+    const key = encodeKey(this.#name, 'name');
+    const hold = await this.#lockCalls.hold(key, 'acquire', request, label);
+    const leadership = new LeadershipHandle(this.#registry, this.#lockCalls, this.#name, hold);
     try {
       await leadership.proclaim(proclaimed, timeoutOf(options));
       return leadership;
     } catch (error) {
       leadership.end();
-      await this.#lockCalls.cleanUp(hold);
+      await this.#lockCalls.cleanUp(hold.dispose());
       throw error;
     }
   }
@@ -100,7 +91,7 @@ class LeadershipHandle implements Leadership {
   readonly token: number;
   readonly signal: AbortSignal;
   readonly #registry: Registry;
-  readonly #locks: Locks;
+  readonly #locks: LockCalls;
   readonly #key: Key;
   readonly #lock: Hold;
   /** Whether the lock was lost, so that nothing is left to release. */
@@ -109,10 +100,8 @@ class LeadershipHandle implements Leadership {
   #proclaimedAt = 0;
   readonly #controller = sharedController();
   readonly #resigning = new SharedCall();
-  /** A leadership that is lost ends its hold by itself, but stays fenced until it resigns. */
-  #endFence: (() => void) | undefined;
 
-  constructor(registry: Registry, locks: Locks, key: Key, lock: Hold) {
+  constructor(registry: Registry, locks: LockCalls, key: Key, lock: Hold) {
     this.#registry = registry;
     this.#locks = locks;
     this.#key = key;
@@ -120,7 +109,6 @@ class LeadershipHandle implements Leadership {
     this.name = lock.name;
     this.session = lock.session;
     this.token = lock.token;
-    this.#endFence = lock.keepFenced();
     locks.leaderships.add(this);
     const { signal } = lock;
     this.signal = checkOnRead(this.#controller.signal, () => signal.aborted);
@@ -146,7 +134,8 @@ class LeadershipHandle implements Leadership {
     } else {
       const why = `the lock with token ${this.token} is gone. Stop leading, and campaign again`;
       const message = `this session is no longer the leader of '${this.name}': ${why}`;
-      this.#lost(new HoldfastError('not-held', message));
+      const reason = new HoldfastError('not-held', message);
+      this.#lock.entry.feed({ type: 'gone', token: this.#lock.token, reason });
     }
     // The leadership may have ended during the transaction, after the value was written.
     this.#throwIfOver(succeeded ? 'unknown' : 'not-applied');
@@ -154,7 +143,7 @@ class LeadershipHandle implements Leadership {
 
   resign(options: CallOptions = {}): Promise<void> {
     const failed = (error: unknown): never => {
-      this.#lock.claim.stopCounting();
+      this.#lock.report('failed');
       throw error;
     };
     return (
@@ -164,10 +153,7 @@ class LeadershipHandle implements Leadership {
 
   /** Ends the leadership in this process, regardless of its state on the cluster. */
   end(): void {
-    this.#endFence?.();
-    this.#endFence = undefined;
     this.#locks.leaderships.delete(this);
-    this.#lock.endWatch();
     this.#controller.abort(
       new HoldfastError('not-held', `this session is no longer the leader of '${this.name}'`),
     );
@@ -179,14 +165,15 @@ class LeadershipHandle implements Leadership {
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const resign = (): Promise<void> => this.resign();
-    const resigning = resign().catch(() => void this.#locks.untilRemoved(this.#lock.entry, resign));
+    const { entry, token } = this.#lock;
+    const { cleanup } = entry.home.locks;
+    const resigning = resign().catch(() => void cleanup.untilRemoved(entry.place(token), resign));
     if (!this.#isLost) await resigning;
   }
 
   /** Returns the transaction condition that this leader still holds the election's lock. */
   #holds(): Comparison {
-    const { name, session } = this.#lock.entry;
-    return compare.held({ name: byteStringToBytes(name), session, token: this.token });
+    return compare.held({ name: this.#key, session: this.session, token: this.token });
   }
 
   /**
@@ -203,7 +190,7 @@ class LeadershipHandle implements Leadership {
     } else if (!this.#isLost) {
       const { session, token } = this;
       const hasTwin = [...this.#locks.leaderships].some((other) => other.token === token);
-      if (!hasTwin && !this.#lock.claim.isBorrowed) {
+      if (!hasTwin && !this.#lock.entry.state.grant?.isBorrowed) {
         const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
         const { signal } = options;
         const limits = { ...timeoutOf(options), ...(signal && { signal }), session };
@@ -214,7 +201,7 @@ class LeadershipHandle implements Leadership {
       }
       await this.#lock.unlock(options).catch(throwAsUnknown);
     } else {
-      this.#lock.endFence();
+      this.#lock.report('leave');
     }
   }
 
@@ -223,24 +210,23 @@ class LeadershipHandle implements Leadership {
     this.#isLost = true;
     this.#locks.leaderships.delete(this);
     this.#controller.abort(loss);
-    this.#lock.endWatch();
+    const { home, deadline, state } = this.#lock.entry;
     // Do not close an expired session: that would release the lock without its lock-delay.
-    if (loss.code === 'session-expired' && !this.#lock.isOverdue) return;
-    if (loss.code === 'closed' && !this.#lock.isRenewed) return;
+    if (loss.code === 'session-expired' && !deadline?.hasPassed) return;
+    if (loss.code === 'closed' && !home.opened?.keepsAlive) return;
     // The proclaimed value outlives a broken lock, and the campaign's own session may stay open.
-    const { closesSession, claim } = this.#lock;
-    if (loss.code === 'not-held' || (!closesSession && !claim.isBorrowed))
-      void this.#locks.persistently(this.session, () => this.#withdraw());
+    if (loss.code === 'not-held' || (!this.#lock.closesSession && !state.grant?.isBorrowed))
+      void home.locks.cleanup.persistently(this.session, () => this.#withdraw());
     // A client that closes releases its locks itself, once its running functions have ended.
     if (loss.code === 'closed') return;
-    this.#lock.endsByLoss();
-    void this.#lock[Symbol.asyncDispose]();
+    if (home.purpose?.name === this.#lock.entry.name) home.purpose.wasLost = true;
+    // The hold ends by itself, but its key stays fenced until the leader resigns.
+    this.#lock.report('told');
   }
 
-  /** Deletes the proclaimed value, unless another leader has proclaimed one since. */
+  /** Deletes the proclaimed value, unless another leader has proclaimed one. No fence applies. */
   async #withdraw(): Promise<void> {
-    await this.#locks
-      .unfencedTxn()
+    await transaction(commitThrough(this.#lock.entry.home.locks.calls))
       .if(compare.modRevision(this.#key).equals(this.#proclaimedAt))
       .then(op.delete(this.#key))
       .commit({ session: this.session });

@@ -1,20 +1,13 @@
-import { HoldfastError } from '../../base/index.ts';
-import {
-  ANY_TOKEN,
-  type ByteString,
-  type FencingToken,
-  type QueueEntryRef,
-  type SessionId,
-} from '../../registry/schema/index.ts';
+import { HoldfastError, NEWEST_LEVEL, utf8ToByteString } from '../../base/index.ts';
+import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
-import type { Session, SessionRef } from '../api/sessions.ts';
-import type { ActingSession } from '../calls/acting-session.ts';
-import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
-import { resultOf } from '../calls/results.ts';
+import type { SessionRef } from '../api/sessions.ts';
+import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
+import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { PutCommand } from '../keys/key-writes.ts';
-import { throwAsUnknown } from '../link/errors.ts';
+import { registryClosed } from '../link/errors.ts';
 import { ClientSession } from '../sessions/client-session.ts';
 import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -23,13 +16,14 @@ import { settledWithin } from '../time/waiting.ts';
 import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
-import type { Fences } from './fences.ts';
-import { Hold, isOver, lostError } from './hold.ts';
-import type { Claim } from './lock-claims.ts';
-import { LockSessions } from './lock-sessions.ts';
+import { fenceOf, isRunning, type Kind } from './entry.ts';
+import { Fences } from './fences.ts';
+import { Hold, release } from './hold.ts';
+import { errorOf, isOver, lostInFunction } from './lock-errors.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
-import { PutHolds } from './put-holds.ts';
+import { Attempt, deadlineOf, lockCommand } from './requests.ts';
+import { type Origin, Warnings } from './warnings.ts';
 
 /** How long a call waits for the cluster after its function has ended, or after it has failed. */
 const RELEASE_MS = 500;
@@ -45,31 +39,33 @@ const RELEASES_MS = 1_000;
  * functions of `withLock`, and ends all holds when the client closes.
  */
 export class LockCalls {
-  readonly locks: Locks;
   readonly fences: Fences;
+  /** The leaderships that have not ended. Those of one session share a token, and the value. */
+  readonly leaderships: Set<{ readonly token: number }> = new Set();
   readonly #calls: RegistryCalls;
-  readonly #lockSessions = new LockSessions();
-  readonly #putHolds = new PutHolds();
-  /** The holds whose functions are running. */
-  readonly #running = new Set<Hold>();
+  readonly #locks: Locks;
+  readonly #work: PendingWork;
+  readonly #warnings: Warnings;
   readonly #functions = new PendingWork();
   #isClosed = false;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
-    this.locks = new Locks(calls);
-    this.fences = this.locks.fences;
+    this.#locks = new Locks(calls);
+    this.#work = this.#locks.cleanup.work;
+    this.#warnings = new Warnings(this.#locks);
+    this.fences = new Fences(this.#locks);
   }
 
   async lock(name: Key, options: LockOptions): Promise<Lock> {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
-    return (await this.#holdIn(key, lockRequest(options))).watched();
+    return await this.#holdIn(key, 'lock', lockRequest(options), this.#warnings.origin());
   }
 
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
     knownOptions('acquire', options);
-    const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));
+    const hold = await this.hold(encodeKey(name, 'name'), 'acquire', lockRequest(options));
     // Reading the signal starts its watch. It is an own property, for `{ ...lock }`.
     return Object.defineProperty(hold, 'signal', { value: hold.signal, enumerable: true });
   }
@@ -84,16 +80,18 @@ export class LockCalls {
       throw new HoldfastError('invalid-argument', `withLock needs a function last: ${example}`);
     }
     knownOptions('withLock', options);
-    const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));
-    const lockSession = this.#lockSessions.find(hold.entry.session);
-    if (lockSession !== undefined) hold.keepOpen(lockSession);
-    this.#running.add(hold);
+    const origin = this.#warnings.origin();
+    const hold = await this.hold(encodeKey(name, 'name'), 'function', lockRequest(options));
     const { environment } = this.#calls;
+    const { session, token, signal } = hold;
+    if (signal.aborted) {
+      await this.cleanUp(hold.dispose());
+      throw signal.reason;
+    }
+    const call = (): Promise<T> => body({ name: hold.name, session, token, signal });
     const begunAtMs = environment.now();
     // The function may close the client before its first `await`, so it is counted first.
-    const running = this.#functions.run(() =>
-      hold.run(body).finally(() => this.#running.delete(hold)),
-    );
+    const running = this.#functions.run(async () => await this.#warnings.run(hold, origin, call));
     const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
     let failure: unknown;
     try {
@@ -108,58 +106,65 @@ export class LockCalls {
   }
 
   /**
-   * Ends the hold of a function, and rejects if the cluster reports a loss that its signal missed.
-   * A blocked event loop receives no events, and neither the close of a session nor the end of a
-   * nested hold reports a loss, so a read precedes the release in that case.
+   * Ends the hold of a function, and rejects if the lock has not lasted. A blocked event loop
+   * receives no events, so a read stands in where the release would not show a loss.
    */
   async #endAfterFunction(hold: Hold, wasBlocked: boolean, failure: unknown): Promise<void> {
     const { environment } = this.#calls;
-    const deadlineMs = environment.now() + RELEASE_MS;
-    const isKnownLost = hold.signal.aborted;
-    const read =
-      wasBlocked && !isKnownLost ? await this.locks.readLoss(hold.entry, deadlineMs) : undefined;
-    // Without a response the release continues in the background, and the lock ends with its
-    // session at the latest.
-    const leftMs = Math.max(0, deadlineMs - environment.now());
-    await settledWithin(hold[Symbol.asyncDispose](), leftMs, environment);
-    const loss = read ?? hold.lossAtRelease;
-    if (loss !== undefined && !isKnownLost) throw lostError(loss, failure);
+    const { cleanup, closing } = this.#locks;
+    const deadline = { deadlineMs: environment.now() + RELEASE_MS, signal: closing.signal };
+    let loss = hold.signal.reason as HoldfastError | undefined;
+    if (wasBlocked && loss === undefined && !hold.isProvedByRelease) {
+      loss = await cleanup.readLoss(hold.entry.place(hold.token), deadline);
+    }
+    // The end of a session may have followed the function, unless this client still relied on it.
+    const reliedUntilMs = hold.closesSession ? hold.entry.home.opened!.deadlineMs : -Infinity;
+    const released = hold.dispose().then((error) => {
+      if (!isOver(error) || error.outcome !== 'not-applied') return;
+      if (error.code === 'not-held' || wasBlocked || environment.now() < reliedUntilMs)
+        loss ??= error;
+    });
+    await settledWithin(
+      released,
+      Math.max(0, deadline.deadlineMs - environment.now()),
+      environment,
+    );
+    if (loss !== undefined) throw lostInFunction(loss, failure);
   }
 
   /**
    * Takes a lock in the session of the request's options, or else in a session of its own.
    * @param label describes the session of its own, in `holdfast session list`
    */
-  hold(name: ByteString, request: LockRequest, label = `lock ${textOf(name)}`): Promise<Hold> {
-    if (request.options.session !== undefined) return this.#holdIn(name, request);
-    return this.locks.work.add(this.#holdInNewSession(name, request, label));
+  hold(name: ByteString, kind: Kind, request: LockRequest, label?: string): Promise<Hold> {
+    if (request.options.session === undefined) {
+      return this.#work.add(this.#holdInNewSession(name, kind, request, label));
+    }
+    return this.#holdIn(name, kind === 'acquire' ? 'lock' : kind, request, this.#warnings.origin());
   }
 
   /** Takes a lock in `session`, by default that of the options or else the registry's own. */
-  async #holdIn(
+  #holdIn(
     name: ByteString,
+    kind: Kind,
     request: LockRequest,
+    origin: Origin,
     session = request.options.session,
   ): Promise<Hold> {
-    this.locks.throwIfClosing();
-    const deadline = this.locks.deadlineOf(request);
-    this.locks.work.begin();
-    try {
-      const hold = await this.#inSession(session, deadline, (acting) => {
-        if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
-        return this.locks.lock(name, acting, request);
-      });
-      const lockSession = this.#lockSessions.find(hold.entry.session);
-      if (lockSession?.name === name) hold.keepOpen(lockSession);
-      else lockSession?.granted(name, hold.claim);
-      return hold;
-    } finally {
-      this.locks.work.end();
-    }
+    if (this.#locks.closing.signal.aborted) throw registryClosed();
+    return this.#attempt(name, session, deadlineOf(this.#calls, request), (attempt) =>
+      attempt.lock(kind, request, (end) => this.#warnings.queued(name, request, origin, end)),
+    );
   }
 
-  async #holdInNewSession(name: ByteString, request: LockRequest, label: string): Promise<Hold> {
-    this.locks.throwIfClosing();
+  async #holdInNewSession(
+    name: ByteString,
+    kind: Kind,
+    request: LockRequest,
+    label = `lock ${textOf(name)}`,
+  ): Promise<Hold> {
+    if (this.#locks.closing.signal.aborted) throw registryClosed();
+    const origin = this.#warnings.origin();
     const { ttl, timeout, signal }: WithLockOptions = request.options;
     const options = {
       label: label.slice(0, MAX_LABEL_LENGTH),
@@ -167,126 +172,48 @@ export class LockCalls {
       ...(timeout === undefined ? {} : { timeout }),
       ...(signal === undefined ? {} : { signal }),
     };
-    const { terms, metadata } = request;
-    const wait = request.options.try !== true;
-    const command = { type: 'lock', name, wait, metadata, terms, reportsDelay: true } as const;
+    const command = lockCommand(name, request, NEWEST_LEVEL);
     const { session, first } = await this.#calls.sessions.openWithLock(options, command, (work) =>
-      this.cleanUp({ [Symbol.asyncDispose]: () => work }),
+      this.cleanUp(work),
     );
-    this.#lockSessions.add(name, session, this);
     try {
-      const hold = await this.#holdIn(name, { ...request, first }, session);
-      hold.fence.ownsSession = true;
+      const hold = await this.#holdIn(name, kind, { ...request, first }, origin, session);
+      hold.entry.home.purpose = { name, wasLost: false };
       return hold;
     } catch (error) {
-      await this.cleanUp(session);
+      await this.cleanUp(session[Symbol.asyncDispose]());
       throw error;
     }
   }
 
-  /** Disposes of what a failed call has left. Without a timely response, that goes on unawaited. */
-  cleanUp(left: AsyncDisposable): Promise<void> {
-    const disposing = this.locks.work.add(Promise.resolve(left[Symbol.asyncDispose]()));
-    return settledWithin(disposing, RELEASE_MS, this.#calls.environment);
+  /** Awaits the cleanup after a failed call. Without a timely response, that goes on unawaited. */
+  cleanUp(work: PromiseLike<unknown>): Promise<void> {
+    return settledWithin(
+      this.#work.add(Promise.resolve(work)),
+      RELEASE_MS,
+      this.#calls.environment,
+    );
   }
 
-  /** Leaves a session to expire. The hold of a put does not keep the lock `name` until then. */
-  expireAfterRelease(name: ByteString, session: number): void {
-    const put = this.#putHolds.ofSession(session, name);
-    if (put !== undefined) this.locks.releaseInBackground(put.entry, put.claim);
-    this.#calls.sessions.leaveToCluster(session);
-  }
-
-  expireIfHoldingOthers(name: ByteString, session: number): void {
-    const held = this.locks.claims.held();
-    if (!held.some((one) => one.session === session && one.name !== name)) return;
-    this.#calls.sessions.leaveToCluster(session);
-  }
-
-  /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
+  /** Sends a put with `lock`. */
   put(command: PutCommand, ref: SessionRef | undefined, deadline: CallDeadline): Promise<Applied> {
     // `close` would not wait for its result, and so not release its lock.
-    if (this.#isClosed) this.locks.throwIfClosing();
-    const put = (acting: ActingSession): Promise<Applied> => this.#put(command, acting, deadline);
-    return this.locks.work.add(this.#inSession(ref, deadline, put));
+    if (this.#isClosed) throw registryClosed();
+    const put = this.#attempt(command.key, ref, deadline, (one) => one.put(command, deadline));
+    return put.catch((error: unknown) => this.fences.rejected(command, ref, error));
   }
 
-  /** A `Session` of another client counts as its id: that client has its own holds and deadline. */
-  #inSession<T>(
+  #attempt<T>(
+    name: ByteString,
     ref: SessionRef | undefined,
     deadline: CallDeadline,
-    use: (acting: ActingSession) => Promise<T>,
+    send: (attempt: Attempt) => Promise<T>,
   ): Promise<T> {
+    const begin = (acting: ActingSession): Promise<T> =>
+      send(new Attempt(this.#locks.entry(name, acting), acting, deadline.signal));
+    // A `Session` of another client counts as its id: that client has its own holds and deadline.
     const isForeign = ref instanceof ClientSession && !ref.isOpenedBy(this.#calls);
-    return this.#calls.inSession(isForeign ? ref.id : ref, deadline, true, use);
-  }
-
-  async #put(command: PutCommand, acting: ActingSession, deadline: CallDeadline): Promise<Applied> {
-    const { key: name } = command;
-    this.#checkNotGivenUp(name, acting);
-    const claim =
-      this.locks.claims.enterNow(name, acting.session) ??
-      (await this.locks.claimAfterRelease(name, acting, deadline));
-    claim.kind = 'put';
-    let inDoubt: Prepared | undefined;
-    try {
-      const applied = await this.#calls.proposeAs(command, acting, deadline, false, (attempt) => {
-        if (attempt.isOrdered && attempt.sequence > 0) inDoubt = attempt;
-        else this.#calls.settle(attempt);
-      });
-      const { lock } = resultOf(applied.result, 'key').view;
-      if (lock === undefined) claim.leave();
-      else this.#heldByPut({ name, ...lock }, acting, claim);
-      return applied;
-    } catch (error) {
-      if (inDoubt === undefined) claim.leave();
-      else void this.#followPut(name, inDoubt, claim).catch(() => claim.leave());
-      return await this.fences.rejected(command, error);
-    }
-  }
-
-  /**
-   * Counts the hold of a put with an unknown outcome, since a read may show it to the program.
-   * Until its token is known, a write of the key needs the lock with any token.
-   */
-  async #followPut(name: ByteString, attempt: Prepared, claim: Claim): Promise<void> {
-    const acting = attempt.session;
-    const fence = this.fences.granted({ name, session: acting.session, token: ANY_TOKEN }, acting);
-    fence.addHandle(claim);
-    const result = await this.locks.resultInDoubt(attempt, 'cancelled');
-    const lock = result?.type === 'key' ? result.view.lock : undefined;
-    // The put's hold is over after an `unlock`, or if its session has locked again after a loss.
-    const isHold =
-      lock !== undefined && fence.handles.includes(claim) && lock.token >= fence.latestToken;
-    if (result !== undefined || !fence.hasSessionEnded) this.fences.leave(fence, claim);
-    if (!isHold) claim.leave();
-    else this.#heldByPut({ name, ...lock }, acting, claim);
-  }
-
-  /** Counts the hold of a put, if this client opened its session. */
-  #heldByPut(entry: QueueEntryRef, acting: ActingSession, claim: Claim): void {
-    if (claim.unlockedToken === entry.token) return claim.leave();
-    claim.queued(entry.token);
-    try {
-      claim.holds();
-    } catch (error) {
-      throwAsUnknown(error);
-    }
-    if (!(acting instanceof ClientSession)) return claim.leave();
-    this.fences.granted(entry, acting).addPut();
-    this.#lockSessions.find(entry.session)?.granted(entry.name, claim);
-    this.#putHolds.add(entry, acting, claim);
-    if (this.#isClosed) this.#releaseAtClose(entry, acting);
-  }
-
-  /**
-   * Rejects a session that this client no longer renews. The cluster may still grant it a lock, but
-   * that hold would have no deadline.
-   */
-  #checkNotGivenUp(name: ByteString, { session }: ActingSession): void {
-    if (!this.#calls.sessions.isGivenUp(session)) return;
-    const text = `session ${session} has ended, and cannot take lock '${textOf(name)}'`;
-    throw new HoldfastError('session-expired', `${text}: take it in a new session`);
+    return this.#work.add(this.#calls.inSession(isForeign ? ref.id : ref, deadline, true, begin));
   }
 
   /** Ends the hold of a handle, or else the holds that have this session and token. */
@@ -294,54 +221,34 @@ export class LockCalls {
     const key = encodeKey(name, 'name');
     const session = wholeNumber(lock?.session, 'session') as SessionId;
     const token = wholeNumber(lock.token, 'token') as FencingToken;
-    const deadline = this.#calls.deadline(options, 'call');
-    const entry = { name: key, session, token };
-    if (lock instanceof Hold && lock.belongsTo(this.locks) && lock.entry.name === key) {
+    this.#calls.deadline(options, 'call');
+    if (lock instanceof Hold && lock.entry.home.locks === this.#locks && lock.entry.name === key) {
       if (!lock.isEnded) return await lock.unlock(options);
       await lock.unlock(options);
-      throw new HoldfastError(
-        'not-held',
-        `this acquisition of lock '${textOf(key)}' was released already`,
-      );
+      const text = `this acquisition of lock '${lock.name}' was released already`;
+      throw new HoldfastError('not-held', text);
     }
-    await this.#unlockByToken(entry, deadline, options);
-  }
-
-  /**
-   * Once a put with `lock` has shared a grant, its token ends only the hold of the puts, however
-   * often it is passed. Otherwise it aborts all holds. A running function always keeps the lock.
-   */
-  async #unlockByToken(
-    entry: QueueEntryRef,
-    deadline: CallDeadline,
-    options: CallOptions | undefined,
-  ): Promise<void> {
-    const { claims } = this.locks;
-    const counted = this.#putHolds.find(entry)?.claim;
-    const isOfPut = claims.endPuts(entry) || counted !== undefined;
-    const fence = this.fences.unlocked(entry, isOfPut);
-    this.#putHolds.remove(entry);
-    if (fence !== undefined && fence.functions > 0 && isOver(fence.loss)) {
-      counted?.leave();
-      throw fence.loss;
-    }
-    const ofPut = counted ?? (isOfPut || fence?.wasPut === true ? claims.ofPut(entry) : undefined);
-    if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
-    const release = async (): Promise<void> => {
-      await this.#calls.inSession(undefined, deadline, false, (acting) =>
-        this.locks.unlock(entry, acting, options),
-      );
-    };
-    const text = `lock '${textOf(entry.name)}' was released by another call of this client`;
-    const released = claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);
-    if (ofPut === undefined) return await released;
-    const session = this.#calls.sessions.find(entry.session);
-    await this.#putHolds.endWith(entry, session, claims.ofPut(entry), released);
+    const opened = this.#calls.sessions.find(session);
+    const acting = opened instanceof ClientSession ? opened : { ...NO_SESSION, session };
+    const entry = this.#locks.entry(key, acting);
+    const hasFunction = entry.state.users.some((one) => isRunning(one) && one.token === token);
+    const fence = fenceOf(entry.state);
+    const event = { type: 'unlock', caller: {}, token } as const;
+    if (entry.feed(event)) return await release(entry, event, options);
+    // A function delays the release, so the cluster cannot report that the lock was lost.
+    const loss =
+      hasFunction && fence?.token === token && fence.loss && errorOf(fence.loss, textOf(key));
+    if (isOver(loss)) throw loss;
   }
 
   async breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {
-    const key = encodeKey(name, 'name');
-    await this.locks.break(key, wholeNumber(token, 'token'), string(reason, 'reason'), options);
+    const command = {
+      type: 'breakLock',
+      name: encodeKey(name, 'name'),
+      token: wholeNumber(token, 'token') as FencingToken,
+      reason: utf8ToByteString(string(reason, 'reason')),
+    } as const;
+    await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
   }
 
   /**
@@ -349,7 +256,9 @@ export class LockCalls {
    * have ended, or their time is over. The session of a function that still runs is left to expire.
    */
   abort(): Promise<void> | undefined {
-    this.locks.abort();
+    this.#locks.closing.abort();
+    const reason = registryClosed();
+    for (const entry of this.#locks.all()) entry.feed({ type: 'over', life: 'closing', reason });
     return this.#functions.isIdle ? undefined : this.#awaitFunctions();
   }
 
@@ -360,7 +269,9 @@ export class LockCalls {
   async #awaitFunctions(): Promise<void> {
     const { environment, sessions } = this.#calls;
     await this.#functions.idleWithin(FUNCTIONS_MS, environment);
-    for (const { session } of this.#running) sessions.leaveToCluster(session);
+    for (const { state, home } of this.#locks.all()) {
+      if (state.users.some(isRunning)) sessions.leaveToCluster(home.id);
+    }
   }
 
   /**
@@ -368,22 +279,18 @@ export class LockCalls {
    * own session releases the locks in it.
    */
   async close(): Promise<void> {
-    const { environment, sessions, settings } = this.#calls;
-    const { claims, work } = this.locks;
+    const { environment, settings } = this.#calls;
     this.#isClosed = true;
-    for (const { session } of this.#lockSessions.all()) {
-      void work.add(Promise.resolve(session[Symbol.asyncDispose]()));
+    for (const home of this.#locks.sessions.values()) {
+      const { opened, purpose, entries } = home;
+      if (!opened?.isLive || !opened.keepsAlive || opened.isOwn || entries.size === 0) continue;
+      // The session's signal aborts before the releases, since a holder may watch only that.
+      if (purpose === undefined) home.endsAs = 'closed';
+      else void this.#work.add(opened[Symbol.asyncDispose]());
+      opened.abandon();
     }
-    const held = claims.held().map((entry) => [entry, sessions.find(entry.session)] as const);
-    for (const [entry, session] of held) this.#releaseAtClose(entry, session);
-    await work.idleWithin(Math.min(RELEASES_MS, settings.requestTimeoutMs), environment);
-    this.locks.close();
-  }
-
-  /** Aborts the session's signal first, since the holder may watch only that. */
-  #releaseAtClose(entry: QueueEntryRef, session: Session | undefined): void {
-    if (!(session instanceof ClientSession) || !session.keepsAlive || session.isOwn) return;
-    session.abandon();
-    void this.locks.leaveInBackground(entry);
+    await this.#work.idleWithin(Math.min(RELEASES_MS, settings.requestTimeoutMs), environment);
+    this.#locks.cleanup.closed.abort();
+    this.#locks.watches.unstarted.disarm();
   }
 }

@@ -11,6 +11,10 @@ export class NameTable<T> {
   #values = new Map<ByteString, T>();
   #deletions = 0;
 
+  get size(): number {
+    return this.#values.size;
+  }
+
   get(name: ByteString): T | undefined {
     return this.#values.get(name);
   }
@@ -26,7 +30,7 @@ export class NameTable<T> {
     this.#deletions = 0;
   }
 
-  [Symbol.iterator](): Iterator<[ByteString, T]> {
-    return this.#values.entries();
+  [Symbol.iterator](): Iterator<T> {
+    return this.#values.values();
   }
 }

@@ -1,5 +1,5 @@
 import { HoldfastError, SharedCall } from '../../base/index.ts';
-import type { RegistryCommand, SessionId } from '../../registry/schema/index.ts';
+import type { QueueEntryRef, RegistryCommand, SessionId } from '../../registry/schema/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { Sequencer } from '../calls/write-sequencer.ts';
 import type { Lease, SessionClock } from '../time/session-clock.ts';
@@ -158,6 +158,15 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     return this.#closing.run(() => this.#close(options));
   }
 
+  /** Like `close`, but fails and leaves the session open on the cluster if it has lost this lock. */
+  closeIfHeld(lock: QueueEntryRef): Promise<void> {
+    return this.#closing.run(() => this.#close(undefined, lock));
+  }
+
+  get isClosing(): boolean {
+    return this.#closing.hasBegun;
+  }
+
   /**
    * Closes the session and ignores errors: if the cluster is unreachable, the session expires there
    * and releases everything. Does not wait for the cluster if the session is already lost.
@@ -237,16 +246,17 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#lose(new HoldfastError('session-expired', message));
   }
 
-  async #close(options: CallOptions | undefined): Promise<void> {
+  async #close(options: CallOptions | undefined, held?: QueueEntryRef): Promise<void> {
     const deadline = this.#calls.deadline(options);
     this.check();
     this.abandon();
     if (this.#clock.isLeftToCluster(this.id)) return;
-    const command: RegistryCommand = { type: 'closeSession', session: this.id };
+    const condition = held && { ifHeld: { name: held.name, token: held.token } };
+    const command: RegistryCommand = { type: 'closeSession', session: this.id, ...condition };
     try {
       await this.#calls.proposeAs(command, NO_SESSION, deadline, true);
     } catch (error) {
-      if (!isGone(error)) throw error;
+      if (held !== undefined || !isGone(error)) throw error;
     }
     this.#clock.endedOnCluster(this.id);
   }

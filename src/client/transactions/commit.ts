@@ -7,7 +7,7 @@ import type { Commit } from './transaction.ts';
 /** The fences of the client's locks, as transactions use them. */
 interface TxnFences {
   ofTxn(txn: TxnCommand, session: SessionRef | undefined): TxnCommand | Promise<never>;
-  rejected(txn: TxnCommand, error: unknown): Promise<never>;
+  rejected(txn: TxnCommand, session: SessionRef | undefined, error: unknown): Promise<never>;
 }
 
 /** Returns the function that sends a client's transactions, with its fences if they are given. */
@@ -23,7 +23,7 @@ export function commitThrough(calls: RegistryCalls, fences?: TxnFences): Commit 
       return resultOf(result, 'txn');
     } catch (error) {
       if (fences === undefined) throw error;
-      return await fences.rejected(txn, error);
+      return await fences.rejected(txn, session, error);
     }
   };
 }

@@ -59,14 +59,3 @@ export function watchKeys(
   const subject = { start, end, filter: WITHOUT_PREVIOUS };
   return openWatch<WatchEvent>(calls, subject, from, signal, appendEvents, kept);
 }
-
-/** Watches a lock queue entry, whose name comes from `queueKey`, from a revision on. */
-export function watchQueueEntry(
-  calls: RegistryCalls,
-  name: ByteString,
-  from: number,
-  signal: StopSignal,
-): Watch {
-  const subject = { start: name, end: `${name}\0`, filter: WITHOUT_PREVIOUS, isPlace: true };
-  return openWatch<WatchEvent>(calls, subject, from, signal, appendEvents);
-}

@@ -1,0 +1,120 @@
+/** The requests that go on in the background, until the cluster has answered them. */
+import { HoldfastError, isRecovered, lineageOf } from '../../base/index.ts';
+import type { QueueEntryRef } from '../../registry/schema/index.ts';
+import { NO_SESSION } from '../calls/acting-session.ts';
+import { NO_OP, type Prepared, type RegistryCalls } from '../calls/registry-calls.ts';
+import type { CommandResult } from '../calls/results.ts';
+import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import { PendingWork } from '../time/pending-work.ts';
+import { sharedController } from '../time/waiting.ts';
+import { isOver } from './lock-errors.ts';
+import { queuedToken } from './lock-reads.ts';
+
+const TIMEOUT_MS = 5_000;
+
+export class Cleanup {
+  /** The calls that take or release a lock, in the foreground and in the background. */
+  readonly work: PendingWork = new PendingWork();
+  /** Gives up what is still pending. */
+  readonly closed: AbortController = sharedController();
+  readonly #calls: RegistryCalls;
+
+  constructor(calls: RegistryCalls) {
+    this.#calls = calls;
+  }
+
+  /** Leaves a lock's queue. The command is idempotent, since a token is never issued twice. */
+  release(place: QueueEntryRef): Promise<void> {
+    return this.untilRemoved(place, async () => {
+      if (this.closed.signal.aborted || this.#calls.sessions.isLeftToCluster(place.session)) return;
+      await this.#calls.proposeAs({ type: 'unlock', ...place }, NO_SESSION, this.#deadline(), true);
+    });
+  }
+
+  /** Removes an entry that a recovery may have kept, which only a break does before its TTL. */
+  giveBack({ name, session, token }: QueueEntryRef): void {
+    const calls = this.#calls;
+    const { clusterId = '' } = calls.link;
+    const isOfFormer = isRecovered(clusterId) && token < lineageOf(clusterId).bootstrappedAt;
+    if (!isOfFormer || calls.sessions.isLeftToCluster(session)) return;
+    const command = {
+      type: 'breakLock',
+      name,
+      token,
+      reason: 'released after a recovery',
+    } as const;
+    void this.persistently(session, async () => {
+      const deadline = this.#deadline();
+      if ((await queuedToken(calls, name, session, deadline)) !== token) return;
+      await calls.propose(command, undefined, deadline, false).catch((error: HoldfastError) => {
+        // The entry still waits, and only a holder can be broken.
+        throw error.code === 'not-held' ? new HoldfastError('timeout', error.message) : error;
+      });
+    });
+  }
+
+  /**
+   * Learns the result of a request with an unknown outcome; undefined if it has failed. A read
+   * could overtake the first attempt, but a second attempt is applied after it.
+   */
+  async resultOf(attempt: Prepared): Promise<CommandResult | undefined> {
+    const { command, session, sequence } = attempt;
+    let result: CommandResult | undefined;
+    const resend = async (): Promise<void> => {
+      // This cancels a put that has not arrived: no ordered write takes effect after a later one.
+      if (command.type === 'put') await this.#calls.proposeAs(NO_OP, session, this.#deadline());
+      ({ result } = await this.#calls.send(attempt, this.#deadline()));
+    };
+    // Without a sequence number, a denial of the second attempt says nothing about the first.
+    const isUndecided = ({ code, outcome }: HoldfastError): boolean =>
+      outcome === 'unknown' || (code === 'denied' && sequence === 0);
+    await this.persistently(session.session, resend, isUndecided);
+    this.#calls.settle(attempt);
+    return result;
+  }
+
+  /** Reads why a lock is lost. Returns undefined if it is held, or without a response. */
+  readLoss(place: QueueEntryRef, deadline: CallDeadline): Promise<HoldfastError | undefined> {
+    return this.#calls.query({ type: 'lockPlace', ...place }, 'linearizable', deadline).then(
+      () => undefined,
+      (error: unknown) => (isOver(error) ? error : undefined),
+    );
+  }
+
+  /** Retries `remove` after any error, until the queue entry or its session is gone. */
+  untilRemoved(place: QueueEntryRef, remove: () => Promise<void>): Promise<void> {
+    // The `unlock` of an entry that is gone may be denied for ever. The query needs no permission.
+    const mayRemain = async (): Promise<boolean> => !(await this.readLoss(place, this.#deadline()));
+    return this.persistently(place.session, remove, mayRemain);
+  }
+
+  /**
+   * Retries the cleanup `work` in a session after transient errors. While that session may be
+   * renewed, it also retries after a failed login, and after the errors that `isNeeded` accepts.
+   * Never rejects.
+   */
+  async persistently(
+    session: number,
+    work: () => Promise<void>,
+    isNeeded?: (error: HoldfastError) => boolean | Promise<boolean>,
+  ): Promise<void> {
+    const { environment, sessions } = this.#calls;
+    const attempt = async (): Promise<void> => {
+      try {
+        await work();
+      } catch (error) {
+        if (isTemporary(error)) throw error;
+        if (isOver(error) || !(error instanceof HoldfastError)) return;
+        if (error.code === 'closed' || sessions.isGivenUp(session)) return;
+        if (error.code === 'not-logged-in' || (await isNeeded?.(error))) throw error;
+      }
+    };
+    const retrying = retryWithBackoff(attempt, environment, this.closed.signal, () => true);
+    await this.work.add(retrying).catch(() => undefined);
+  }
+
+  #deadline(): CallDeadline {
+    return { deadlineMs: this.#calls.environment.now() + TIMEOUT_MS, signal: this.closed.signal };
+  }
+}

@@ -1,0 +1,216 @@
+/** Sends the requests that take a lock, and feeds their results to the queue entry. */
+import { HoldfastError, supports } from '../../base/index.ts';
+import type { ByteString, FencingToken, RegistryCommand } from '../../registry/schema/index.ts';
+import type { ActingSession } from '../calls/acting-session.ts';
+import { addCaller } from '../calls/caller-trace.ts';
+import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
+import { type CommandResult, resultOf } from '../calls/results.ts';
+import type { PutCommand } from '../keys/key-writes.ts';
+import { asUnknown, registryClosed } from '../link/errors.ts';
+import { isGone } from '../sessions/client-session.ts';
+import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import { type StopSignal, WaitEnd } from '../time/waiting.ts';
+import { textOf } from '../values/records.ts';
+import type { Kind } from './entry.ts';
+import { Hold } from './hold.ts';
+import { errorOf, sessionLost } from './lock-errors.ts';
+import { queuedToken } from './lock-reads.ts';
+import type { LockRequest } from './lock-values.ts';
+import { afterHold, untilHeld } from './lock-waiting.ts';
+import type { Caller, EntryDriver } from './locks.ts';
+
+type LockCommand = Extract<RegistryCommand, { type: 'lock' }>;
+
+export function lockCommand(name: ByteString, request: LockRequest, level = 0): LockCommand {
+  const { options, metadata, terms } = request;
+  const reportsDelay = supports(level, 'entryDelays');
+  return { type: 'lock', name, wait: options.try !== true, metadata, terms, reportsDelay };
+}
+
+/** Returns the deadline for a request that a lock call sends now. */
+export function deadlineOf(calls: RegistryCalls, request: LockRequest): CallDeadline {
+  const timeoutMs = request.timeoutMs ?? calls.settings.requestTimeoutMs;
+  return { deadlineMs: calls.environment.now() + timeoutMs, signal: request.options.signal };
+}
+
+/** One call, until it holds the lock or has left the queue. */
+export class Attempt {
+  readonly #entry: EntryDriver;
+  readonly #acting: ActingSession;
+  readonly #calls: RegistryCalls;
+  readonly #caller: Caller = { onTurn: undefined, onLoss: undefined };
+  readonly #end = new WaitEnd();
+  #inDoubt: Prepared | undefined = undefined;
+  /** The token that another client has taken in this session. */
+  #found: FencingToken | undefined = undefined;
+
+  constructor(entry: EntryDriver, acting: ActingSession, signal: StopSignal | undefined) {
+    const { locks, opened } = entry.home;
+    this.#entry = entry;
+    this.#acting = acting;
+    this.#calls = locks.calls;
+    const text = (): string => `waiting for lock '${textOf(entry.name)}' was aborted by its signal`;
+    this.#end
+      .onAbortOf(locks.closing.signal, registryClosed)
+      .onAbortOf(opened?.signal, () => sessionLost(opened!.signal.reason, textOf(entry.name)))
+      .onAbortOf(signal, () => new HoldfastError('aborted', text()));
+  }
+
+  /** @param onQueued called if the lock is taken; returns a hint for `lock-timeout` */
+  async lock(kind: Kind, request: LockRequest, onQueued: (end: WaitEnd) => string): Promise<Hold> {
+    const [entry, calls, caller, end] = [this.#entry, this.#calls, this.#caller, this.#end];
+    const { terms, first, waitMs = Infinity } = request;
+    const { opened, id } = entry.home;
+    const untilMs = calls.environment.now() + waitMs;
+    caller.onLoss = (loss) => end.end(errorOf(loss, textOf(entry.name)));
+    try {
+      end.throwIfEnded();
+      if (!this.#call(kind)) await this.#turn(deadlineOf(calls, request));
+      end.throwIfEnded();
+      if (terms.delayMs > 0 && opened !== undefined) opened.hasLockDelay = true;
+      if (first instanceof HoldfastError) throw first;
+      const { result } = first ?? (await afterHold(calls, () => this.#join(request), untilMs, end));
+      const { token, held } = resultOf(result, 'lock');
+      this.#answer(result, terms.delayMs);
+      if (!held) {
+        // Only now, since `lock-timeout` promises that the cluster has reported the lock as taken.
+        const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms${onQueued(end)}`;
+        const leftMs = request.waitMs && Math.max(0, untilMs - calls.environment.now());
+        end.after(leftMs, calls.environment, () => new HoldfastError('lock-timeout', text));
+        entry.revision = await untilHeld(calls, entry.place(token), end);
+      }
+      if (opened === undefined && end.error === undefined) {
+        const deadline = await ForeignDeadline.read(calls, id, deadlineOf(calls, request));
+        if (entry.watch === undefined) entry.deadline = deadline;
+      }
+      end.throwIfEnded();
+      if (!held || opened === undefined) entry.feed({ type: 'promoted', caller });
+      end.throwIfEnded();
+      this.#endFormerFences();
+      return new Hold(entry, { caller, kind, token }, terms.mode);
+    } catch (error) {
+      if (isGone(error) && end.error === undefined) this.#acting.gone();
+      void this.#giveUp();
+      // The entry may hold the lock until it is removed. `lock-timeout` only promises that removal.
+      const isInDoubt = error instanceof HoldfastError && error.outcome === 'unknown';
+      const reason = end.error ?? error;
+      return addCaller(
+        isInDoubt && end.error?.code !== 'lock-timeout' ? asUnknown(reason) : reason,
+      );
+    } finally {
+      end.dispose();
+    }
+  }
+
+  async put(command: PutCommand, deadline: CallDeadline): Promise<Applied> {
+    const calls = this.#calls;
+    try {
+      if (!this.#call('put')) await this.#turn(deadline);
+      const applied = await calls.proposeAs(command, this.#acting, deadline, false, (attempt) => {
+        if (attempt.isOrdered && attempt.sequence > 0) this.#inDoubt = attempt;
+        else calls.settle(attempt);
+      });
+      this.#answer(resultOf(applied.result, 'key'));
+      return applied;
+    } catch (error) {
+      void this.#giveUp();
+      throw error;
+    } finally {
+      this.#end.dispose();
+    }
+  }
+
+  /** Returns whether the request can be sent at once. */
+  #call(kind: Kind): boolean {
+    const { name, home } = this.#entry;
+    // The cluster may still grant such a session a lock, but that hold would have no deadline.
+    if (this.#calls.sessions.isGivenUp(home.id)) {
+      const text = `session ${home.id} has ended, and cannot take lock '${textOf(name)}'`;
+      throw new HoldfastError('session-expired', `${text}: take it in a new session`);
+    }
+    return this.#entry.feed({ type: 'call', caller: this.#caller, kind });
+  }
+
+  /** Waits for an earlier release of the entry. */
+  #turn({ deadlineMs }: CallDeadline): Promise<void> {
+    const { environment } = this.#calls;
+    const timeoutMs = deadlineMs - environment.now();
+    const cancel = environment.setTimer(timeoutMs, () => {
+      const release = `this client's release of lock '${textOf(this.#entry.name)}'`;
+      const text = `the cluster has not confirmed ${release} within ${Math.ceil(timeoutMs)} ms`;
+      this.#end.end(
+        new HoldfastError('timeout', `${text}: see \`holdfast status\`, and try again`),
+      );
+    });
+    const turn = new Promise<void>((resolve) => (this.#caller.onTurn = resolve));
+    return this.#end.race(turn).finally(cancel);
+  }
+
+  #join(request: LockRequest): Promise<Applied> {
+    const calls = this.#calls;
+    const { name, home } = this.#entry;
+    const command = lockCommand(name, request, calls.link.level);
+    const deadline = { ...deadlineOf(calls, request), signal: this.#end.signal };
+    const propose = (): Promise<Applied> =>
+      calls.proposeAs(command, this.#acting, deadline, false, (one) => (this.#inDoubt = one));
+    if (home.opened !== undefined) return propose();
+    return calls.after(queuedToken(calls, name, home.id, deadline), (token) => {
+      const { grant } = this.#entry.state;
+      if (grant?.token !== token || grant?.isBorrowed) this.#found = token;
+      return propose();
+    });
+  }
+
+  #answer(result: CommandResult | undefined, askedDelayMs = 0): void {
+    const [entry, caller] = [this.#entry, this.#caller];
+    const { opened } = entry.home;
+    entry.level = this.#calls.link.level ?? entry.level;
+    if (result?.type === 'lock') {
+      const { token, revision, delayMs = askedDelayMs } = result;
+      if (delayMs > 0 && opened !== undefined) opened.hasLockDelay = true;
+      entry.revision = revision;
+      // In a session of another client, a hold begins only once its deadline is known.
+      const held = result.held && opened !== undefined;
+      entry.feed({
+        type: 'answer',
+        caller,
+        token,
+        held,
+        delayMs,
+        isBorrowed: token === this.#found,
+      });
+    } else if (result?.type === 'key' && result.view.lock !== undefined) {
+      const { token } = result.view.lock;
+      entry.feed({ type: 'answer', caller, token, held: true, delayMs: 0, isBorrowed: !opened });
+      this.#endFormerFences();
+    } else {
+      entry.feed({ type: 'leave', caller });
+    }
+  }
+
+  async #giveUp(): Promise<void> {
+    const attempt = this.#inDoubt;
+    // A second attempt could not tell a later entry of the other client from its own.
+    if (attempt === undefined || this.#found !== undefined) return this.#answer(undefined);
+    const { cleanup } = this.#entry.home.locks;
+    this.#entry.feed({ type: 'doubt', caller: this.#caller });
+    cleanup.work.begin();
+    const { command } = attempt;
+    this.#answer(
+      await cleanup.resultOf(attempt),
+      command.type === 'lock' ? command.terms.delayMs : 0,
+    );
+    cleanup.work.end();
+  }
+
+  /** A hold in the registry's own session replaces those in its former ones. */
+  #endFormerFences(): void {
+    const { home, name } = this.#entry;
+    if (!home.locks.own.has(home)) return;
+    for (const former of home.locks.own) {
+      if (former === home) return;
+      former.entries.get(name)?.feed({ type: 'forget' });
+    }
+  }
+}

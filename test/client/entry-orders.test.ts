@@ -1,0 +1,134 @@
+/** Runs the transitions of a queue entry in every order of a few calls and faults. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import type { Entry } from '../../src/client/locks/entry.ts';
+import { step } from '../../src/client/locks/transitions.ts';
+import {
+  check,
+  KINDS,
+  MESSAGES,
+  Model,
+  PLACES,
+  starts,
+  type World,
+} from './support/entry-world.ts';
+
+const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
+
+/** Returns a function that numbers distinct values. */
+function numbering(): (value: unknown) => number {
+  const numbers = new Map<unknown, number>();
+  return (value) => numbers.get(value) ?? numbers.set(value, numbers.size).size - 1;
+}
+
+/** Returns a function that gives equal worlds equal keys, whatever the numbers of their callers. */
+function keys(): (world: World) => string {
+  const n = numbering();
+  const bits = (tokens: Entry['putTokens']): number =>
+    tokens.reduce((all, one) => all | (1 << one), 0);
+  return (w) => {
+    const { life, grant, users, putTokens } = w.entry;
+    const codes = [w.lock, w.lastToken, +w.hasRival, +w.isForeign, +w.isLent, w.released, w.failed];
+    codes.push(w.callsLeft, w.faultsLeft, n(life), bits(putTokens), users.length);
+    codes.push(grant?.token ?? 0, n(grant?.phase), n(grant?.isBorrowed));
+    for (const { caller, kind, stage, token, loss, revoked } of users) {
+      const actor = w.actors.findIndex((one) => one.caller === caller) + 1;
+      codes.push(actor, n(kind), n(stage), token, +(loss !== undefined), bits(revoked));
+    }
+    for (const { kind, at, message, token, isAborted, unlocked } of w.actors) {
+      codes.push(
+        KINDS.indexOf(kind),
+        PLACES.indexOf(at),
+        MESSAGES.indexOf(message),
+        token,
+        +isAborted,
+        unlocked,
+      );
+    }
+    return String.fromCharCode(...codes);
+  };
+}
+
+/** Returns the number of states. Throws the first broken invariant, with the moves that led to it. */
+function explore(subject: typeof step, calls: number, faults: number): number {
+  const [model, keyOf, known] = [new Model(subject), keys(), new Set<string>()];
+  const path: string[] = [];
+  const visit = (world: World): void => {
+    if (known.size === known.add(keyOf(world)).size) return;
+    let isAtRest = true;
+    check(world, false);
+    model.moves(world, (name, isProgress, change) => {
+      isAtRest &&= !isProgress;
+      const next = { ...world };
+      path.push(name);
+      change(next);
+      visit(next);
+      path.pop();
+    });
+    if (isAtRest) check(world, true);
+  };
+  for (const [name, world] of Object.entries(starts(calls, faults))) {
+    try {
+      visit(world);
+    } catch (cause) {
+      throw new Error(`${(cause as Error).message}: ${[name, ...path].join(', ')}`, { cause });
+    }
+  }
+  return known.size;
+}
+
+for (const [calls, faults] of IS_LONG
+  ? ([
+      [3, 2],
+      [4, 1],
+    ] as const)
+  : ([[3, 1]] as const)) {
+  test(`[LOCK-320] the invariants hold in every order of ${calls} calls, faults: ${faults}`, (t) => {
+    const states = explore(step, calls, faults);
+    t.diagnostic(`${states} states`);
+    assert.ok(states > 50_000);
+  });
+}
+
+/** The text to replace, its replacement, and the invariant that must notice it. */
+const BUGS: Record<string, readonly [string, string, RegExp]> = {
+  'a request in flight does not pin': [
+    'isInFlight(user) && !user.revoked.includes(token)',
+    'false',
+    /no release under/,
+  ],
+  'a lost function does not pin': ["user.kind === 'function' ||", '', /no release under/],
+  'a timer does not pin': ["|| user.kind === 'timer'", '', /no release under/],
+  'requests overlap a release': [
+    "isBlocked ||= user.stage === 'releasing';",
+    '',
+    /no release under/,
+  ],
+  'a borrowed entry is released': ['&& !grant.isBorrowed', '', /a borrowed lock is left/],
+  'a new grant ends every fence': ["? kind === 'lock' || kind === 'put'", '? true', /stays fenced/],
+  'an abandoned call becomes a hold': [
+    "(user.stage === 'abandoned')",
+    '(false)',
+    /an unused entry|stays in memory/,
+  ],
+  'a larger token is no loss': [
+    "lose(entry, entry.grant.token, effects, 'replaced');",
+    '',
+    /a loss aborts/,
+  ],
+};
+
+for (const [bug, [text, replacement, invariant]] of Object.entries(BUGS)) {
+  test(`[LOCK-320] the exploration finds a planted bug: ${bug}`, async () => {
+    const file = new URL('../../src/client/locks/transitions.js', import.meta.url);
+    const parts = readFileSync(file, 'utf8').split(text);
+    assert.equal(parts.length, 2);
+    const source = parts
+      .join(replacement)
+      .replace(/\/\/# sourceMappingURL.*/, '')
+      .replaceAll(/from ['"](.+)['"]/g, (_, path: string) => `from "${new URL(path, file).href}"`);
+    const planted = await import(`data:text/javascript,${encodeURIComponent(source)}`);
+    assert.throws(() => explore(planted.step, 2, 1), invariant);
+  });
+}
