@@ -174,3 +174,24 @@ test('[LOCK-200] a signal that is first read during a failing unlock reports a b
   await time.advance(1_000);
   assert.equal(signal.aborted, true);
 });
+
+test('[LOCK-172] unlock with the token of a leader succeeds, and ends its session', async () => {
+  const { time, registry } = harness();
+  const { session, token } = await time.until(registry.election('k').campaign('me'));
+  await time.until(registry.unlock('k', { session, token }));
+  await time.advance(100);
+  assert.equal(await time.until(registry.session(session)), undefined);
+});
+
+test("[LOCK-184] a failed unlock releases no later put in another client's session", async () => {
+  const one = harness();
+  const { time, registry, another } = one;
+  const { id: session } = await time.until(another().openSession());
+  const lock = await time.until(registry.lock('k', { session }));
+  await time.until(failure(lock.unlock({ signal: AbortSignal.abort() })));
+  await time.until(registry.put('k', 'v', { session, lock: true }));
+  await time.advance(100);
+  assert.equal(await isTaken(one), true);
+  await time.until(lock.unlock());
+  assert.equal(await isTaken(one), false);
+});

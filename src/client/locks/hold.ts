@@ -119,7 +119,7 @@ export class Hold implements Lock {
       this.#released = undefined;
       if (isOver(error) && this.#mayBeReleased) return;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
-      if (isOver(error)) this.#lose(error);
+      if (isOver(error) && this.#holder.kind !== 'function') this.#lose(error);
       throw error;
     }
   }

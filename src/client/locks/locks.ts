@@ -68,7 +68,7 @@ export class Locks {
   #sweep(): void {
     const all = this.all();
     const lost: EntryDriver[] = [];
-    this.#untilSweep = Math.max(SWEEP_STEP, all.length);
+    this.#untilSweep = Math.max(SWEEP_STEP, all.length, this.sessions.size);
     for (const entry of all) {
       const { state, home } = entry;
       if (state.life === 'lost') {
@@ -166,7 +166,7 @@ export class EntryDriver {
     const { entry, effects } = step(this.state, event);
     const { home, name } = this;
     this.state = entry;
-    const isUsed = entry.users.length > 0 || (home.opened && entry.grant?.phase === 'kept');
+    const isUsed = entry.users.length > 0 || entry.grant?.phase === 'kept';
     if (!isUsed && home.entries.get(name) === this) {
       home.entries.delete(name);
       home.dropIfUnused();

@@ -3,9 +3,12 @@ import { type Entry, isHeld, type Stage, type User } from './entry.ts';
 
 const USING: ReadonlySet<Stage> = new Set(['holding', 'lost', 'releasing', 'kept']);
 
-/** Whether the session stays open for such a user: a handle of its own lock, or any function. */
+/**
+ * Whether the session stays open for such a user: any function, a handle of its own lock, or an
+ * `unlock` of that lock, which the close would make fail.
+ */
 export function keepsOpen(kind: User['kind'], isOwnLock: boolean): boolean {
-  return kind === 'function' || (isOwnLock && (kind === 'lock' || kind === 'acquire'));
+  return kind === 'function' || (isOwnLock && ['lock', 'acquire', 'unlock'].includes(kind));
 }
 
 /**

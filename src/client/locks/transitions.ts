@@ -231,8 +231,10 @@ function recordGrant(entry: Entry, answer: Events['answer'], effects: Effect[]):
   }
   const grant = (entry.grant ??= { token, phase: 'queued', isBorrowed, delayMs });
   if (!isCurrent(entry, token)) return grant;
-  if (held || grant.phase === 'kept') grant.phase = 'held';
+  // A caller that would not release the entry does not take over a failed release.
+  if (isBorrowed && grant.phase === 'kept') return grant;
   grant.isBorrowed &&= isBorrowed;
+  if (held || grant.phase === 'kept') grant.phase = 'held';
   grant.delayMs = Math.max(grant.delayMs, delayMs);
   return grant;
 }

@@ -46,6 +46,21 @@ function retries(log: Recorder): void {
 
 const after = (session: SessionId, sequence: number) => ({ after: { session, sequence } });
 
+/** Closes that depend on a lock: of a waiter, with another's token, and of the holder. */
+function conditionalCloses(log: Recorder): void {
+  const sessions = times(2, () => {
+    const session = log.index as SessionId;
+    log.send(openSession());
+    log.send(lock('l'), { session });
+    return session;
+  });
+  for (const session of sessions.toReversed()) {
+    for (const token of [4, 3, 2, 1] as FencingToken[]) {
+      log.send({ type: 'closeSession', session, ifHeld: { name: 'l', token } });
+    }
+  }
+}
+
 /** Opening commands: new, repeated, rejected, after their session's end, and forgotten. */
 function openings(log: Recorder): void {
   const request = { ttlMs: 10_000, label: 'l', metadata: new Uint8Array(1), trapExits: false };
@@ -213,5 +228,6 @@ export const SESSIONS: readonly Scenario[] = [
   { name: 'leases', since: 3, write: leases },
   { name: 'write order', since: 5, write: writeOrder },
   { name: 'opening commands', since: 6, write: openings },
+  { name: 'conditional closes', since: 6, write: conditionalCloses },
   { name: 'fences', since: 5, write: fences },
 ];

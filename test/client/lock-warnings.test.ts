@@ -1,0 +1,61 @@
+/** A client tells nested calls from those that only compete for a lock. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { pause } from '../../src/client/time/waiting.ts';
+import { failure, harness, type Harness } from './support/harness.ts';
+
+const HAS_CONTEXT = Number.parseInt(process.versions.node) >= 24;
+
+function warned(): Harness & { warnings: string[]; work: (ms: number) => Promise<void> } {
+  const one = harness();
+  const warnings: string[] = [];
+  one.time.warn = (text) => void warnings.push(text);
+  return { ...one, warnings, work: (ms) => pause(ms, one.time, undefined) };
+}
+
+test('[LOCK-122] a call nested after an await is reported, at once from Node.js 24 on', async () => {
+  const { time, registry, warnings, work } = warned();
+  void failure(
+    registry.withLock('k', async () => {
+      await work(10);
+      await registry.withLock('other', () => registry.acquire('k'));
+    }),
+  );
+  await time.advance(100);
+  assert.equal(warnings.length, HAS_CONTEXT ? 1 : 0);
+  await time.advance(20_000);
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, HAS_CONTEXT ? /'k' inside the function/ : /waited 5 s for lock 'k'/);
+});
+
+test('[LOCK-122] calls that only compete get no advice to share a session', async () => {
+  const { time, registry, warnings, work } = warned();
+  const calls = [1, 2].map(() => registry.withLock('k', () => work(6_000)));
+  await time.advance(100);
+  const { message } = await time.until(failure(registry.acquire('k', { wait: 100 })));
+  assert.equal(message, "lock 'k' was not free within 100 ms");
+  await time.until(Promise.all(calls));
+  assert.equal(warnings.length, HAS_CONTEXT ? 0 : 1);
+  assert.doesNotMatch(warnings.join(), /session/);
+});
+
+test('[LOCK-122] work that outlasts the function which began it is not nested', async () => {
+  const { time, registry, warnings, work } = warned();
+  const later = (): Promise<void> => registry.withLock('k', () => work(1));
+  const [call] = await time.until(registry.withLock('k', async () => [work(100).then(later)]));
+  await time.until(Promise.all([call, registry.withLock('k', () => work(500))]));
+  assert.deepEqual(warnings, []);
+});
+
+test('[LOCK-323] functions that overlap in one session cause one warning', async () => {
+  for (const terms of [{}, { limit: 2 }, { mode: 'shared' }] as const) {
+    const { time, registry, warnings, work } = warned();
+    const options = { ...terms, session: await time.until(registry.openSession()) };
+    const call = (): Promise<void> => registry.withLock('k', options, () => work(100));
+    await time.until(registry.withLock('k', options, () => work(10).then(call).then(call)));
+    assert.equal(warnings.length, 0, 'nested, and one after another');
+    await time.until(Promise.all(Array.from({ length: 10 }, call)));
+    assert.equal(warnings.length, 'mode' in terms ? 0 : 1);
+    for (const text of warnings) assert.match(text, /at once under lock 'k'.*omit `session`/);
+  }
+});
