@@ -73,19 +73,19 @@ test('[LOCK-321] a conditional close needs level 6, and a lock of that same sess
   }
 });
 
-test('[LOCK-322] held locks share one read, and notice a break that their node hides', async () => {
+test('[LOCK-322] held locks share a probe, and notice a break that their node hides', async () => {
   const { time, cluster, registry, another, sent } = await recorded();
   const locks = await time.until(
-    Promise.all(Array.from({ length: 50 }, (_, i) => registry.lock(`k${i}`))),
+    Promise.all(Array.from({ length: 200 }, (_, i) => registry.lock(`k${i}`))),
   );
   sent.length = 0;
   await time.advance(31_000);
-  assert.deepEqual(sent, ['query', 'query', 'query']);
+  assert.equal(sent.length, 3 * 17);
   for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.view.revision;
-  await time.until(another().breakLock('k20', locks[20]!.token, 'test'));
+  await time.until(another().breakLock('k150', locks[150]!.token, 'test'));
   await time.advance(11_100);
   assert.deepEqual(
     locks.filter(({ signal }) => signal.aborted).map(({ name }) => name),
-    ['k20'],
+    ['k150'],
   );
 });

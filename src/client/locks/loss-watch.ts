@@ -14,6 +14,8 @@ const UNWATCHED_MS = 50;
 /** The pause between two probes of the node, and the time in which it must pass one. */
 const TRUST_MS = 9_000;
 const PROBE_MS = 1_000;
+/** How many locks take their turn to query the cluster after a probe that has passed. */
+const SAMPLED = 16;
 /** The pause between two queries for a held lock whose watch the node has no room for. */
 const POLL_MS = 1_000;
 const FILTER = { ...UNFILTERED, previous: false };
@@ -22,7 +24,7 @@ const STOPPED = new HoldfastError('aborted', 'the lock is no longer watched');
 
 /**
  * A partitioned node keeps its connections but delivers no events. All watches share a connection,
- * so one of them probes it for all. Only if that fails does each lock query the cluster.
+ * so one of them probes it for all. Only if that fails do all locks query the cluster.
  */
 export class LossWatches {
   readonly calls: RegistryCalls;
@@ -59,8 +61,9 @@ export class LossWatches {
     );
     this.#cancelTimer = this.calls.environment.setTimer(PROBE_MS, () => {
       this.#probeLater();
-      for (const one of this.#started) {
-        if (last.revision < latest || one.phase === 'attaching') void one.query();
+      for (const [at, one] of [...this.#started].entries()) {
+        if (at < SAMPLED && this.#started.delete(one)) this.#started.add(one);
+        if (at < SAMPLED || last.revision < latest || one.phase === 'attaching') void one.query();
       }
     });
   }
