@@ -16,43 +16,62 @@ import {
 
 const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
 
-/** Returns a function that numbers distinct values. */
-function numbering(): (value: unknown) => number {
-  const numbers = new Map<unknown, number>();
-  return (value) => numbers.get(value) ?? numbers.set(value, numbers.size).size - 1;
+function bits(tokens: Entry['putTokens']): number {
+  return tokens.reduce((all, one) => all | (1 << one), 0);
 }
 
-/** Returns a function that gives equal worlds equal keys, whatever the numbers of their callers. */
-function keys(): (world: World) => string {
-  const n = numbering();
-  const bits = (tokens: Entry['putTokens']): number =>
-    tokens.reduce((all, one) => all | (1 << one), 0);
-  return (w) => {
-    const { life, grant, users, putTokens } = w.entry;
-    const codes = [w.lock, w.lastToken, +w.hasRival, +w.isForeign, +w.isLent, w.released, w.failed];
-    codes.push(w.callsLeft, w.faultsLeft, n(life), bits(putTokens), users.length);
-    codes.push(grant?.token ?? 0, n(grant?.phase), n(grant?.isBorrowed));
-    for (const { caller, kind, stage, token, loss, revoked } of users) {
-      const actor = w.actors.findIndex((one) => one.caller === caller) + 1;
-      codes.push(actor, n(kind), n(stage), token, +(loss !== undefined), bits(revoked));
-    }
-    for (const { kind, at, message, token, isAborted, unlocked } of w.actors) {
-      codes.push(
-        KINDS.indexOf(kind),
-        PLACES.indexOf(at),
-        MESSAGES.indexOf(message),
-        token,
-        +isAborted,
-        unlocked,
-      );
-    }
-    return String.fromCharCode(...codes);
+const WORDS: unknown[] = [];
+
+/** Numbers the words of a state, of which there are fewer than 64. */
+function n(word: unknown): number {
+  const at = WORDS.indexOf(word);
+  return at >= 0 ? at : WORDS.push(word) - 1;
+}
+
+/** Gives equal worlds equal keys, whatever the numbers of their callers. Tokens are below 8. */
+function keyOf(w: World): string {
+  const { life, grant, users, putTokens } = w.entry;
+  const codes = [
+    w.lock | (w.lastToken << 3) | (+w.hasRival << 6) | (+w.isForeign << 7) | (+w.isLent << 8),
+    w.released | (w.failed << 8),
+    w.callsLeft | (w.faultsLeft << 3) | (users.length << 6) | (n(life) << 10),
+    bits(putTokens),
+    grant === undefined ? 0 : grant.token | (+grant.isBorrowed << 3) | (n(grant.phase) << 4),
+  ];
+  for (const { caller, kind, stage, token, loss, revoked } of users) {
+    const actor = w.actors.findIndex((one) => one.caller === caller) + 1;
+    codes.push(actor | (n(kind) << 4) | (n(stage) << 10));
+    codes.push(token | (+(loss !== undefined) << 3) | (bits(revoked) << 4));
+  }
+  for (const { kind, at, message, token, isAborted, unlocked } of w.actors) {
+    codes.push(KINDS.indexOf(kind) | (PLACES.indexOf(at) << 4) | (MESSAGES.indexOf(message) << 8));
+    codes.push(token | (+isAborted << 3) | (unlocked << 4));
+  }
+  return String.fromCharCode(...codes);
+}
+
+/** Several times faster than a spread. */
+function copyOf(w: World): World {
+  const { entry, actors, lock, lastToken, hasRival, isForeign, isLent } = w;
+  const { released, failed, callsLeft, faultsLeft } = w;
+  return {
+    entry,
+    actors,
+    lock,
+    lastToken,
+    hasRival,
+    isForeign,
+    isLent,
+    released,
+    failed,
+    callsLeft,
+    faultsLeft,
   };
 }
 
-/** Returns the number of states. Throws the first broken invariant, with the moves that led to it. */
+/** Returns the number of states. Throws the first broken invariant, with its moves. */
 function explore(subject: typeof step, calls: number, faults: number): number {
-  const [model, keyOf, known] = [new Model(subject), keys(), new Set<string>()];
+  const [model, known] = [new Model(subject), new Set<string>()];
   const path: string[] = [];
   const visit = (world: World): void => {
     if (known.size === known.add(keyOf(world)).size) return;
@@ -60,7 +79,7 @@ function explore(subject: typeof step, calls: number, faults: number): number {
     check(world, false);
     model.moves(world, (name, isProgress, change) => {
       isAtRest &&= !isProgress;
-      const next = { ...world };
+      const next = copyOf(world);
       path.push(name);
       change(next);
       visit(next);
@@ -84,7 +103,7 @@ for (const [calls, faults] of IS_LONG
       [4, 1],
     ] as const)
   : ([[3, 1]] as const)) {
-  test(`[LOCK-320] the invariants hold in every order of ${calls} calls, faults: ${faults}`, (t) => {
+  test(`[LOCK-320] invariants hold in every order of ${calls} calls, faults: ${faults}`, (t) => {
     const states = explore(step, calls, faults);
     t.diagnostic(`${states} states`);
     assert.ok(states > 50_000);

@@ -13,7 +13,7 @@ function warned(): Harness & { warnings: string[]; work: (ms: number) => Promise
   return { ...one, warnings, work: (ms) => pause(ms, one.time, undefined) };
 }
 
-test('[LOCK-122] a call nested after an await is reported, at once from Node.js 24 on', async () => {
+test('[LOCK-122] a call nested after an await is reported, at once on Node.js 24', async () => {
   const { time, registry, warnings, work } = warned();
   void failure(
     registry.withLock('k', async () => {

@@ -1,4 +1,4 @@
-/** The requests that go on in the background, until the cluster has answered them. */
+/** The requests that go on in the background, until the cluster has responded. */
 import { HoldfastError, isRecovered, lineageOf } from '../../base/index.ts';
 import type { QueueEntryRef } from '../../registry/schema/index.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';

@@ -221,7 +221,7 @@ class LeadershipHandle implements Leadership {
     if (loss.code === 'closed') return;
     if (home.purpose?.name === this.#lock.entry.name) home.purpose.wasLost = true;
     // The hold ends by itself, but its key stays fenced until the leader resigns.
-    this.#lock.report('told');
+    this.#lock.report('notified');
   }
 
   /** Deletes the proclaimed value, unless another leader has proclaimed one. No fence applies. */

@@ -16,7 +16,7 @@ export type Stage =
   | 'waiting' // It is in the queue.
   | 'holding'
   | 'lost' // Its program may still act as the holder.
-  | 'told' // A put or a leadership whose program knows of the loss.
+  | 'notified' // A put or a leadership whose program knows of the loss.
   | 'ending' // It asks for the release.
   | 'releasing'
   | 'kept'; // Its release has failed, and can be repeated.
@@ -29,7 +29,7 @@ export interface User {
   readonly caller: unknown;
   kind: Kind;
   stage: Stage;
-  /** `ANY_TOKEN` until the cluster has answered. */
+  /** `ANY_TOKEN` until the cluster has responded. */
   token: FencingToken;
   loss: Loss | undefined;
   /** The tokens that were unlocked while its request was in flight. They give it no hold. */
@@ -47,7 +47,7 @@ export interface Grant {
 }
 
 export interface Entry {
-  /** `closing` and `closed` are the two steps of the client's close. `lost` is about the session. */
+  /** `closing` and `closed` are the steps of the client's close. `lost` is about the session. */
   life: 'live' | 'closing' | 'closed' | 'lost';
   grant: Grant | undefined;
   /** The grants that a put has shared. Their token ends only the hold of the puts. */
@@ -57,6 +57,15 @@ export interface Entry {
 }
 
 export const EMPTY: Entry = { life: 'live', grant: undefined, putTokens: [], users: [] };
+
+/** Names the fields, since V8 is slow to spread objects that were themselves spread. */
+export function copyOf({ life, grant, putTokens, users }: Entry): Entry {
+  return { life, grant: grant && { ...grant }, putTokens, users: users.map(copyOfUser) };
+}
+
+function copyOfUser({ caller, kind, stage, token, loss, revoked }: User): User {
+  return { caller, kind, stage, token, loss, revoked };
+}
 
 export function isInFlight({ stage }: User): boolean {
   return stage === 'asking' || stage === 'abandoned' || stage === 'unfenced';
@@ -68,7 +77,7 @@ export function isPutInDoubt({ kind, stage }: User): boolean {
 
 /** Whether the user's program acts as the holder, rightly or not. */
 export function isFenced({ kind, stage }: User): boolean {
-  return kind !== 'timer' && (stage === 'holding' || stage === 'lost' || stage === 'told');
+  return kind !== 'timer' && (stage === 'holding' || stage === 'lost' || stage === 'notified');
 }
 
 export function isRunning(user: User): boolean {
@@ -96,7 +105,7 @@ export function fenceOf({ users }: Entry, takesLock = false): User | undefined {
   let oldest: User | undefined;
   let inDoubt: User | undefined;
   for (const user of users) {
-    if (takesLock && user.kind === 'put' && user.stage === 'told') continue;
+    if (takesLock && user.kind === 'put' && user.stage === 'notified') continue;
     if (!isFenced(user) && !isPutInDoubt(user)) continue;
     if (user.token === ANY_TOKEN) inDoubt = user;
     else if (oldest === undefined || user.token < oldest.token) oldest = user;

@@ -80,7 +80,7 @@ export class Fences {
   async #report({ entry, token, loss }: Fence, error: unknown): Promise<never> {
     await pause(0, this.#locks.calls.environment, undefined);
     // The same grant may have been confirmed meanwhile.
-    if (loss === undefined || fenceOf(entry.state)?.loss) entry.feed({ type: 'told', token });
+    if (loss === undefined || fenceOf(entry.state)?.loss) entry.feed({ type: 'notified', token });
     throw error;
   }
 

@@ -86,7 +86,7 @@ export class Hold implements Lock {
   }
 
   /** Feeds the entry an event about this hold. */
-  report(type: 'leave' | 'told' | 'failed'): void {
+  report(type: 'leave' | 'notified' | 'failed'): void {
     this.#entry.feed({ type, ...this.#holder, mayArrive: false });
   }
 
@@ -149,7 +149,7 @@ export class Hold implements Lock {
   }
 }
 
-/** Sends the release that is due, by default in the registry's own session, and feeds its result. */
+/** Sends a due release, by default in the registry's own session, and feeds its result. */
 export async function release(
   entry: EntryDriver,
   { caller, token }: Omit<Holder, 'kind'>,

@@ -119,16 +119,14 @@ export class LockCalls {
     }
     // The end of a session may have followed the function, unless this client still relied on it.
     const reliedUntilMs = hold.closesSession ? hold.entry.home.opened!.deadlineMs : -Infinity;
-    const released = hold.dispose().then((error) => {
-      if (!isOver(error) || error.outcome !== 'not-applied') return;
-      if (error.code === 'not-held' || wasBlocked || environment.now() < reliedUntilMs)
-        loss ??= error;
-    });
-    await settledWithin(
-      released,
-      Math.max(0, deadline.deadlineMs - environment.now()),
-      environment,
-    );
+    let error: unknown;
+    const released = hold.dispose().then((reason) => (error = reason));
+    const leftMs = Math.max(0, deadline.deadlineMs - environment.now());
+    await settledWithin(released, leftMs, environment);
+    if (isOver(error) && error.outcome === 'not-applied') {
+      const isProof = error.code === 'not-held' || environment.now() < reliedUntilMs;
+      if (isProof || wasBlocked) loss ??= error;
+    }
     if (loss !== undefined) throw lostInFunction(loss, failure);
   }
 

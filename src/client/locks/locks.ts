@@ -148,7 +148,7 @@ export class EntryDriver {
   /** Set in a session of another client. */
   deadline: ForeignDeadline | undefined = undefined;
   watch: LossWatch | undefined = undefined;
-  /** The cluster's level at the last answer. A link without a connection knows none. */
+  /** The cluster's level at the last result. A link without a connection knows none. */
   level = 0;
 
   constructor(home: SessionLocks, name: ByteString) {

@@ -72,10 +72,11 @@ export class Attempt {
       if (first instanceof HoldfastError) throw first;
       const { result } = first ?? (await afterHold(calls, () => this.#join(request), untilMs, end));
       const { token, held } = resultOf(result, 'lock');
-      this.#answer(result, terms.delayMs);
+      this.#feedResult(result, terms.delayMs);
       if (!held) {
         // Only now, since `lock-timeout` promises that the cluster has reported the lock as taken.
-        const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms${onQueued(end)}`;
+        const hint = onQueued(end);
+        const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms${hint}`;
         const leftMs = request.waitMs && Math.max(0, untilMs - calls.environment.now());
         end.after(leftMs, calls.environment, () => new HoldfastError('lock-timeout', text));
         entry.revision = await untilHeld(calls, entry.place(token), end);
@@ -111,7 +112,7 @@ export class Attempt {
         if (attempt.isOrdered && attempt.sequence > 0) this.#inDoubt = attempt;
         else calls.settle(attempt);
       });
-      this.#answer(resultOf(applied.result, 'key'));
+      this.#feedResult(resultOf(applied.result, 'key'));
       return applied;
     } catch (error) {
       void this.#giveUp();
@@ -162,7 +163,7 @@ export class Attempt {
     });
   }
 
-  #answer(result: CommandResult | undefined, askedDelayMs = 0): void {
+  #feedResult(result: CommandResult | undefined, askedDelayMs = 0): void {
     const [entry, caller] = [this.#entry, this.#caller];
     const { opened } = entry.home;
     entry.level = this.#calls.link.level ?? entry.level;
@@ -173,7 +174,7 @@ export class Attempt {
       // In a session of another client, a hold begins only once its deadline is known.
       const held = result.held && opened !== undefined;
       entry.feed({
-        type: 'answer',
+        type: 'result',
         caller,
         token,
         held,
@@ -182,7 +183,7 @@ export class Attempt {
       });
     } else if (result?.type === 'key' && result.view.lock !== undefined) {
       const { token } = result.view.lock;
-      entry.feed({ type: 'answer', caller, token, held: true, delayMs: 0, isBorrowed: !opened });
+      entry.feed({ type: 'result', caller, token, held: true, delayMs: 0, isBorrowed: !opened });
       this.#endFormerFences();
     } else {
       entry.feed({ type: 'leave', caller });
@@ -191,13 +192,13 @@ export class Attempt {
 
   async #giveUp(): Promise<void> {
     const attempt = this.#inDoubt;
-    // A second attempt could not tell a later entry of the other client from its own.
-    if (attempt === undefined || this.#found !== undefined) return this.#answer(undefined);
+    // A second attempt could not distinguish a later entry of the other client from its own.
+    if (attempt === undefined || this.#found !== undefined) return this.#feedResult(undefined);
     const { cleanup } = this.#entry.home.locks;
     this.#entry.feed({ type: 'doubt', caller: this.#caller });
     cleanup.work.begin();
     const { command } = attempt;
-    this.#answer(
+    this.#feedResult(
       await cleanup.resultOf(attempt),
       command.type === 'lock' ? command.terms.delayMs : 0,
     );

@@ -3,7 +3,7 @@
  * decides what is sent. See docs/internals/decisions/lock-core.md.
  */
 import { ANY_TOKEN, type FencingToken } from '../../registry/schema/index.ts';
-import { isFenced, isHeld, isInFlight, isPutInDoubt } from './entry.ts';
+import { copyOf, isFenced, isHeld, isInFlight, isPutInDoubt } from './entry.ts';
 import type { Entry, Grant, Kind, Loss, Stage, User } from './entry.ts';
 
 type By = { readonly caller: unknown };
@@ -12,13 +12,13 @@ type Why = { readonly reason: Loss };
 
 interface Events {
   call: By & { readonly kind: Kind };
-  /** A request has failed with an unknown outcome. Its answer only comes later. */
+  /** A request has failed with an unknown outcome. Its result only comes later. */
   doubt: By;
-  answer: By & Omit<Grant, 'phase'> & { readonly held: boolean };
+  result: By & Omit<Grant, 'phase'> & { readonly held: boolean };
   promoted: By;
   /** A caller ends its hold, and awaits the release. */
   end: By & Of & { readonly kind: Kind };
-  /** A caller goes without awaiting anything, or its request was refused. */
+  /** A caller goes without awaiting anything, or its request was rejected. */
   leave: By & Partial<Of>;
   /** `Registry.unlock` with only a token. */
   unlock: By & Of;
@@ -31,7 +31,7 @@ interface Events {
   /** A put with `lock` was called under this grant, whatever its outcome. */
   shared: Of;
   /** The program knows of the loss: that of a leadership, or without `caller` that of the puts. */
-  told: Of & Partial<By>;
+  notified: Of & Partial<By>;
   /** Ends all holds and fences, except those of functions. */
   forget: object;
   /** The client closes, or the session has ended. */
@@ -53,8 +53,8 @@ type Handler<Facts> = (entry: Entry, event: Facts, effects: Effect[], user?: Use
 const NONE: readonly FencingToken[] = [];
 
 export function step(before: Entry, event: Event): { entry: Entry; effects: Effect[] } {
-  const users = before.users.map((one) => ({ ...one }));
-  const entry: Entry = { ...before, grant: before.grant && { ...before.grant }, users };
+  const entry = copyOf(before);
+  const { users } = entry;
   const effects: Effect[] = [];
   const user = 'caller' in event ? users.find((one) => one.caller === event.caller) : undefined;
   (HANDLERS[event.type] as Handler<Event>)(entry, event, effects, user);
@@ -69,7 +69,7 @@ const HANDLERS: { readonly [Type in keyof Events]: Handler<Events[Type]> } = {
   doubt(_entry, _event, _effects, user) {
     user!.stage = 'abandoned';
   },
-  answer(entry, event, effects, asker) {
+  result(entry, event, effects, asker) {
     const user = asker!;
     const { token } = event;
     const grant = recordGrant(entry, event, effects);
@@ -98,7 +98,7 @@ const HANDLERS: { readonly [Type in keyof Events]: Handler<Events[Type]> } = {
   },
   leave(entry, { token }, _effects, user) {
     stopKeeping(entry, token);
-    // After the end of its session, nobody can tell whether a put had taken the lock.
+    // After the end of its session, it stays unknown whether a put had taken the lock.
     if (user?.loss !== undefined && isPutInDoubt(user)) user.stage = 'lost';
     else drop(entry, user);
   },
@@ -137,10 +137,10 @@ const HANDLERS: { readonly [Type in keyof Events]: Handler<Events[Type]> } = {
   shared(entry, { token }) {
     share(entry, token);
   },
-  told(entry, { caller, token }) {
+  notified(entry, { caller, token }) {
     for (const one of entry.users.filter(isFenced)) {
       const isMeant = caller === undefined ? one.kind === 'put' : one.caller === caller;
-      if (isMeant && one.token === token) one.stage = 'told';
+      if (isMeant && one.token === token) one.stage = 'notified';
     }
   },
   forget(entry) {
@@ -192,7 +192,7 @@ function settleEnd(entry: Entry, user: User, effects: Effect[]): void {
   if (isBorrowed && kind !== 'unlock' && kind !== 'cleanup') return drop(entry, user);
   if (isPinned(entry, token)) {
     drop(entry, user);
-    // The last user of a grant releases it, but no answer may ever report this token.
+    // The last user of a grant releases it, but no result may ever report this token.
     if (token > (grant?.token ?? 0)) addCleanup(entry, token);
   } else {
     user.stage = 'releasing';
@@ -206,7 +206,7 @@ function isPinned(entry: Entry, token: FencingToken): boolean {
     if (isInFlight(user) && !user.revoked.includes(token)) return true;
     if (user.token !== token) continue;
     if (user.stage === 'waiting' || user.stage === 'holding') return true;
-    if (user.stage !== 'lost' && user.stage !== 'told') continue;
+    if (user.stage !== 'lost' && user.stage !== 'notified') continue;
     if (user.kind === 'function' || user.kind === 'timer') return true;
     if (user.kind === 'put' && isCurrent(entry, token) && entry.life !== 'closed') return true;
   }
@@ -222,8 +222,8 @@ function isCurrent({ grant }: Entry, token: FencingToken): boolean {
 }
 
 /** A session has one entry in a queue, so a larger token means that the former entry is gone. */
-function recordGrant(entry: Entry, answer: Events['answer'], effects: Effect[]): Grant {
-  const { token, held, isBorrowed, delayMs } = answer;
+function recordGrant(entry: Entry, result: Events['result'], effects: Effect[]): Grant {
+  const { token, held, isBorrowed, delayMs } = result;
   if (entry.grant !== undefined && token > entry.grant.token) {
     lose(entry, entry.grant.token, effects, 'replaced');
     entry.putTokens = entry.putTokens.filter((one) => one >= token);
@@ -258,7 +258,7 @@ function endPuts(entry: Entry, token: FencingToken): void {
   const holders = entry.users.filter((one) => isFenced(one) && one.token === token);
   const seemsHeld = holders.some(({ stage }) => stage === 'holding');
   for (const put of entry.users.filter(({ kind }) => kind === 'put')) {
-    // With any other token, only its answer shows whether this ends a put in doubt.
+    // With any other token, only its result shows whether this ends a put in doubt.
     const isMeant = put.token === ANY_TOKEN && (put.loss ? holders.length === 0 : seemsHeld);
     if (isInFlight(put) || put.token === token) share(entry, token);
     if (isInFlight(put)) put.revoked = [...put.revoked, token];

@@ -158,7 +158,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     return this.#closing.run(() => this.#close(options));
   }
 
-  /** Like `close`, but fails and leaves the session open on the cluster if it has lost this lock. */
+  /** Like `close`, but fails and leaves the session open on the cluster without this lock. */
   closeIfHeld(lock: QueueEntryRef): Promise<void> {
     return this.#closing.run(() => this.#close(undefined, lock));
   }

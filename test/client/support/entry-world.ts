@@ -23,7 +23,7 @@ export const MESSAGES = [
   'unlock',
   'held',
   'queued',
-  'refused',
+  'rejected',
   'released',
 ] as const;
 
@@ -214,7 +214,7 @@ export class Model {
         const fence = kind === 'put' ? fenceOf(v.entry, true) : undefined;
         const token = fence?.token ?? NO_TOKEN;
         if (fence) this.#feed(v, { type: 'shared', token });
-        if (fence?.loss) this.#feed(v, { type: 'told', token });
+        if (fence?.loss) this.#feed(v, { type: 'notified', token });
         else this.#feed(v, { type: 'call', caller: add(v, kind, 'parked', token).caller, kind });
       });
     }
@@ -272,7 +272,7 @@ export class Model {
     if (w.faultsLeft === 0 || kind === 'cleanup') return;
     move(`${message} fails`, false, (v) => {
       v.faultsLeft--;
-      if (message === 'lock') return this.#receive(v, { ...actor, message: 'refused' });
+      if (message === 'lock') return this.#receive(v, { ...actor, message: 'rejected' });
       v.failed |= 1 << token;
       set(v, actor, { at: kind === 'unlock' ? 'done' : 'failed', message: 'none' });
       this.#feed(v, { type: 'failed', caller, token, mayArrive: false });
@@ -281,18 +281,18 @@ export class Model {
 
   #receive(w: World, actor: Actor): void {
     const { caller, kind, at, message, token } = actor;
-    if (message === 'released' || message === 'refused') {
+    if (message === 'released' || message === 'rejected') {
       set(w, actor, { at: 'done' });
       if (message === 'released') return this.#feed(w, { type: 'gone', caller, token, reason });
       this.#feed(w, { type: 'leave', caller });
-      if (token !== 0 && token !== w.lock) this.#feed(w, { type: 'told', token });
+      if (token !== 0 && token !== w.lock) this.#feed(w, { type: 'notified', token });
       return;
     }
     const held = message === 'held';
     const isBorrowed = w.isForeign && (token === 1 || kind === 'put');
     const isOver = kind === 'put' ? w.isForeign : at === 'gaveUp';
     set(w, actor, { at: isOver ? 'done' : held ? 'holds' : 'waits', message: 'none' });
-    this.#feed(w, { type: 'answer', caller, token, held, isBorrowed, delayMs: 0 });
+    this.#feed(w, { type: 'result', caller, token, held, isBorrowed, delayMs: 0 });
     if (!w.actors.some((one) => one.caller === caller && one.isAborted)) return;
     set(w, actor, { at: 'done' });
     this.#feed(w, { type: 'leave', caller });
@@ -309,7 +309,7 @@ function apply(w: World, actor: Actor): void {
     }
     set(w, actor, { message: 'released' });
   } else if (kind === 'put' && (w.hasRival || (token !== 0 && token !== w.lock))) {
-    set(w, actor, { message: 'refused' });
+    set(w, actor, { message: 'rejected' });
   } else {
     w.lock ||= ++w.lastToken;
     set(w, actor, { message: w.hasRival ? 'queued' : 'held', token: w.lock as FencingToken });

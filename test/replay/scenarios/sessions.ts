@@ -48,13 +48,12 @@ const after = (session: SessionId, sequence: number) => ({ after: { session, seq
 
 /** Closes that depend on a lock: of a waiter, with another's token, and of the holder. */
 function conditionalCloses(log: Recorder): void {
-  const sessions = times(2, () => {
-    const session = log.index as SessionId;
-    log.send(openSession());
+  const queue = times(2, () => {
+    const session = log.session();
     log.send(lock('l'), { session });
     return session;
   });
-  for (const session of sessions.toReversed()) {
+  for (const session of queue.toReversed()) {
     for (const token of [4, 3, 2, 1] as FencingToken[]) {
       log.send({ type: 'closeSession', session, ifHeld: { name: 'l', token } });
     }
