@@ -97,12 +97,11 @@ function explore(subject: typeof step, calls: number, faults: number): number {
   return known.size;
 }
 
-for (const [calls, faults] of IS_LONG
-  ? ([
-      [3, 2],
-      [4, 1],
-    ] as const)
-  : ([[3, 1]] as const)) {
+const SIZES = [{ calls: 3, faults: IS_LONG ? 2 : 1 }];
+// Eight million states take minutes.
+if (IS_LONG && process.env['TEST_QUICK'] !== '1') SIZES.push({ calls: 4, faults: 1 });
+
+for (const { calls, faults } of SIZES) {
   test(`[LOCK-320] invariants hold in every order of ${calls} calls, faults: ${faults}`, (t) => {
     const states = explore(step, calls, faults);
     t.diagnostic(`${states} states`);
