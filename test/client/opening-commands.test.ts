@@ -112,6 +112,20 @@ for (const type of ['lost', 'held'] as const) {
   });
 }
 
+test('[SESS-522] a lock that has failed in a long outage is removed after it', async () => {
+  const { time, cluster, registry } = await connected();
+  nextWrite(cluster, { type: 'held' });
+  const call = failure(registry.acquire('n', { ttl: '5m' }));
+  await time.advance(10);
+  assert.equal(cluster.registry.view.sessions.ownedBy(GUEST), 1);
+  for (const node of cluster.nodes.values()) node.goDown();
+  assert.equal((await time.until(call)).outcome, 'unknown');
+  await time.advance(30_000);
+  for (const node of cluster.nodes.values()) node.state = 'up';
+  await time.advance(5_000);
+  assert.equal((await time.until(registry.lockQueue('n'))).length, 0);
+});
+
 test('[SESS-520] a client whose revision is too old sends its command again', async () => {
   const { time, cluster, registry } = await connected();
   forgetTickets(cluster, true);

@@ -171,8 +171,8 @@ export class LockCalls {
       ...(signal === undefined ? {} : { signal }),
     };
     const command = lockCommand(name, request, NEWEST_LEVEL);
-    const { session, first } = await this.#calls.sessions.openWithLock(options, command, (work) =>
-      this.cleanUp(work),
+    const { session, first } = await this.#calls.sessions.openWithLock(options, command, (undo) =>
+      this.cleanUp(this.#locks.cleanup.persistently(NO_SESSION.session, undo)),
     );
     try {
       const hold = await this.#holdIn(name, kind, { ...request, first }, origin, session);

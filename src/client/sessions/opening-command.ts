@@ -66,15 +66,13 @@ export class OpeningCommand implements UnopenedSession {
   async cancel(): Promise<void> {
     await this.#decide();
     // The close takes its turn after the writes that wait for this call.
-    void this.#close();
+    this.#close().catch(() => undefined);
   }
 
-  /** Like `cancel`, but also waits for the close. Never rejects: at worst the session expires. */
-  undo(): Promise<void> {
-    return this.#decide().then(
-      () => this.#close(),
-      () => undefined,
-    );
+  /** Like `cancel`, but also waits for the close. It can be repeated after a failure. */
+  async undo(): Promise<void> {
+    await this.#decide();
+    await this.#close();
   }
 
   async #decide(): Promise<void> {
@@ -86,6 +84,6 @@ export class OpeningCommand implements UnopenedSession {
     if (this.grant === undefined) return;
     const command = { type: 'closeSession', session: this.grant.id } as const;
     const deadline = this.#calls.deadline(undefined);
-    await this.#calls.proposeAs(command, NO_SESSION, deadline, true).catch(() => undefined);
+    await this.#calls.proposeAs(command, NO_SESSION, deadline, true);
   }
 }

@@ -175,7 +175,7 @@ export class SessionChoice implements ClientSessions {
   async openWithLock(
     options: SessionOptions,
     command: RegistryCommand,
-    cleanUp: (work: Promise<void>) => Promise<void>,
+    cleanUp: (undo: () => Promise<void>) => Promise<void>,
   ): Promise<OpenedWithLock> {
     const opening = this.#openingCommand(this.#requestOf(options), command);
     if (opening === undefined) return { session: await this.open(options), first: undefined };
@@ -186,7 +186,7 @@ export class SessionChoice implements ClientSessions {
       if (outcome.type === 'abandoned') throw outcome.error;
       session = await this.#sessionOf(opening, options.keepAlive !== false, deadline);
     } catch (error) {
-      await cleanUp(opening.undo());
+      await cleanUp(() => opening.undo());
       throw error;
     }
     if (session === undefined) {
