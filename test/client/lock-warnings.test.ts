@@ -33,7 +33,11 @@ test('[LOCK-122] calls that only compete get no advice to share a session', asyn
   const calls = [1, 2].map(() => registry.withLock('k', () => work(6_000)));
   await time.advance(100);
   const { message } = await time.until(failure(registry.acquire('k', { wait: 100 })));
-  assert.equal(message, "lock 'k' was not free within 100 ms");
+  const hint = '; another call of this client has it, and must not await this one';
+  assert.equal(message, `lock 'k' was not free within 100 ms${HAS_CONTEXT ? '' : hint}`);
+  const tried = await time.until(failure(registry.acquire('k', { try: true })));
+  assert.equal(tried.code, 'locked');
+  assert.doesNotMatch(tried.message, /pass/);
   await time.until(Promise.all(calls));
   assert.equal(warnings.length, HAS_CONTEXT ? 0 : 1);
   assert.doesNotMatch(warnings.join(), /session/);
@@ -58,4 +62,12 @@ test('[LOCK-323] functions that overlap in one session cause one warning', async
     assert.equal(warnings.length, 'mode' in terms ? 0 : 1);
     for (const text of warnings) assert.match(text, /at once under lock 'k'.*omit `session`/);
   }
+});
+
+test('[LOCK-323] so do functions that begin one after another', async () => {
+  const { time, registry, warnings, work } = warned();
+  const options = { limit: 2, session: await time.until(registry.openSession()) };
+  const call = (): Promise<void> => registry.withLock('k', options, () => work(1_000));
+  await time.until(Promise.all([0, 50, 100, 150].map((ms) => work(ms).then(call))));
+  assert.equal(warnings.length, 1);
 });

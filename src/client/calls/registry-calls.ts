@@ -318,7 +318,8 @@ export class RegistryCalls {
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
     if (isOwnEnd) prepared.session.gone();
     const fields = fieldsOf(result);
-    const text = withRemedy(this.#withHint(textOf(message), fields), fields);
+    const ofWrite = prepared.command.type === 'lock' ? {} : fields;
+    const text = withRemedy(this.#withHint(textOf(message), ofWrite), fields);
     throw new HoldfastError(code, text, { outcome, fields });
   }
 

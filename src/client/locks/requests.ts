@@ -58,7 +58,11 @@ export class Attempt {
   }
 
   /** @param onQueued called if the lock is taken; returns a hint for `lock-timeout` */
-  async lock(kind: Kind, request: LockRequest, onQueued: (end: WaitEnd) => string): Promise<Hold> {
+  async lock(
+    kind: Kind,
+    request: LockRequest,
+    onQueued: (end: WaitEnd) => () => string,
+  ): Promise<Hold> {
     const [entry, calls, caller, end] = [this.#entry, this.#calls, this.#caller, this.#end];
     const { terms, first, waitMs = Infinity } = request;
     const { opened, id } = entry.home;
@@ -76,9 +80,13 @@ export class Attempt {
       if (!held) {
         // Only now, since `lock-timeout` promises that the cluster has reported the lock as taken.
         const hint = onQueued(end);
-        const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms${hint}`;
+        const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms`;
         const leftMs = request.waitMs && Math.max(0, untilMs - calls.environment.now());
-        end.after(leftMs, calls.environment, () => new HoldfastError('lock-timeout', text));
+        end.after(
+          leftMs,
+          calls.environment,
+          () => new HoldfastError('lock-timeout', text + hint()),
+        );
         entry.revision = await untilHeld(calls, entry.place(token), end);
       }
       if (opened === undefined && end.error === undefined) {

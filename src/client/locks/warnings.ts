@@ -12,6 +12,8 @@ const REMEDY = 'to take a lock again while you hold it, pass { session: lock.ses
 const SUSPICIOUS_MS = 5_000;
 /** The most long waits that look for one. A deadlock shows early in a program's run. */
 const MAX_SUSPECTED = 100;
+/** Without a context, up to so many functions under one lock count as nested. */
+const MAX_DEPTH = 3;
 
 /**
  * Before Node.js 24 this class enables hooks that slow every promise of the process. Without it,
@@ -48,13 +50,15 @@ export class Warnings {
 
   /** Calls the function of a hold. Warns if it overlaps another that it is not nested in. */
   run<T>(hold: Hold, { outer, begun }: Origin, body: () => T): T {
-    const overlaps = hold.entry.state.users.filter(isRunning).some(({ caller }) => {
+    const running = hold.entry.state.users.filter(isRunning);
+    const isBeside = context !== undefined || running.length > MAX_DEPTH;
+    const overlaps = running.some(({ caller }) => {
       const isOuter = outer.some((one) => one.caller === caller);
-      return !isOuter && (this.#numbers.get(caller as object) ?? 0) > (context ? 0 : begun);
+      return !isOuter && (this.#numbers.get(caller as object) ?? 0) > (isBeside ? 0 : begun);
     });
     if (overlaps && hold.mode !== 'shared') {
       const text = `several functions run at once under lock '${hold.name}' in one session`;
-      const remedy = 'omit `session` to make them take turns';
+      const remedy = 'await nested ones in turn, and omit `session` from all others';
       this.#warnOnce('overlap', `${text}. A session holds a lock for all its calls: ${remedy}`);
     }
     this.#numbers.set(hold.caller, ++this.#begun);
@@ -69,7 +73,12 @@ export class Warnings {
   }
 
   /** Called when a call has to wait for its lock. Returns a hint for its `lock-timeout`. */
-  queued(name: EntryDriver['name'], request: LockRequest, { outer }: Origin, end: WaitEnd): string {
+  queued(
+    name: EntryDriver['name'],
+    request: LockRequest,
+    { outer }: Origin,
+    end: WaitEnd,
+  ): () => string {
     const { environment } = this.#locks.calls;
     const { waitMs, timeoutMs, mayBlockItself } = request;
     const lock = `lock '${textOf(name)}'`;
@@ -77,25 +86,30 @@ export class Warnings {
     if (held.some(({ entry }) => entry.name === name && entry.home.locks === this.#locks)) {
       const text = `a call waits for ${lock} inside the function that holds it: ${REMEDY}`;
       this.#warnOnce('nested', text);
-      return `; ${text}`;
+      return () => `; ${text}`;
     }
-    if (environment.warn === undefined) return '';
-    if (mayBlockItself) end.whenLasting(SUSPICIOUS_MS, environment, () => this.#suspect(name));
-    if (waitMs !== undefined || timeoutMs === undefined) return '';
-    const rule = '`timeout` limits each request. To limit the wait for the lock, set `wait`';
-    const text = `a call still waits for ${lock} after ${timeoutMs} ms: ${rule}`;
-    end.whenLasting(timeoutMs, environment, () => this.#warnOnce('timeout', text));
-    return '';
+    if (mayBlockItself && environment.warn !== undefined) {
+      const since = `a call has waited ${SUSPICIOUS_MS / 1_000} s for ${lock}`;
+      const rule = 'If that holder awaits the call, both wait for ever: set `wait` to limit it';
+      const text = `${since}, which another call of this client has. ${rule}`;
+      end.whenLasting(SUSPICIOUS_MS, environment, () => {
+        if (this.#mayBeNested(name)) this.#warnOnce('suspected', text);
+      });
+    }
+    if (waitMs === undefined && timeoutMs !== undefined && environment.warn !== undefined) {
+      const rule = '`timeout` limits each request. To limit the wait for the lock, set `wait`';
+      const text = `a call still waits for ${lock} after ${timeoutMs} ms: ${rule}`;
+      end.whenLasting(timeoutMs, environment, () => this.#warnOnce('timeout', text));
+    }
+    const hint = '; another call of this client has it, and must not await this one';
+    return () => (this.#mayBeNested(name) ? hint : '');
   }
 
-  /** Covers the holders of which no context tells: handles, and functions before Node.js 24. */
-  #suspect(name: EntryDriver['name']): void {
-    if (++this.#suspected > MAX_SUSPECTED) return;
+  /** Looks for the holders that no context shows: handles, and functions before Node.js 24. */
+  #mayBeNested(name: EntryDriver['name']): boolean {
+    if (++this.#suspected > MAX_SUSPECTED) return false;
     const users = this.#locks.all().flatMap((one) => (one.name === name ? one.state.users : []));
-    if (!users.some((one) => one.stage === 'holding' && !(context && isRunning(one)))) return;
-    const since = `a call has waited ${SUSPICIOUS_MS / 1_000} s for lock '${textOf(name)}'`;
-    const rule = 'If that holder awaits the call, both wait for ever: set `wait` to limit it';
-    this.#warnOnce('suspected', `${since}, which another call of this client has. ${rule}`);
+    return users.some((one) => one.stage === 'holding' && !(context && isRunning(one)));
   }
 
   #warnOnce(subject: string, text: string): void {
