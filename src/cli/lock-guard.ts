@@ -29,7 +29,7 @@ function endCommand(): void {
 
 // The guard must survive the signals that end the command and `holdfast`. It exits when its stdin
 // closes.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'])
   process.on(signal, () => undefined);
 createInterface({ input: process.stdin })
   .on('line', (line) => (order = JSON.parse(line)))

@@ -66,6 +66,13 @@ test('[CLI-183] the guard survives a preloaded module that prints', async () => 
   assert.equal((await running.result).stdout, 'begun\n');
 });
 
+test('[CLI-800] the guard survives a signal to all processes of a unit', async () => {
+  const source = `process.stdin.once('data', () => process.kill(process.pid, 'SIGUSR2'))`;
+  const { code, stderr } = await lockWithPreload(source, 'unit', 'sleep 1').result;
+  assert.equal(code, 0);
+  assert.doesNotMatch(stderr, /watchdog/);
+});
+
 test('[CLI-183] a guard that ends is reported', async () => {
   const early = await lockWithPreload('process.exit(1)', 'early', 'echo begun').result;
   assert.deepEqual([early.code, early.stdout], [1, '']);
