@@ -160,6 +160,7 @@ export async function connectAndReach(settings: ConnectSettings): Promise<Holdfa
 /** The client of a node in the same process. */
 export interface NodeBoundClient extends HoldfastClient {
   readonly jobs: ClientJobs;
+  readonly candidates: RegistryClient['candidates'];
   /** See `EmbeddedParts.nodeFailed`. */
   nodeFailed(why: string): void;
 }
@@ -351,6 +352,10 @@ class ClusterClient implements NodeBoundClient {
 
   static routeOf(client: ClusterClient): Route {
     return { link: client.#link, open: client.#open };
+  }
+
+  get candidates(): RegistryClient['candidates'] {
+    return this.registry.candidates;
   }
 
   get jobs(): ClientJobs {

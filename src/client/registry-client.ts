@@ -88,7 +88,7 @@ export class RegistryClient implements Registry {
   readonly jobs: ClientJobs;
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
-  readonly #candidates: Candidates;
+  readonly candidates: Candidates;
   readonly #lockCalls: LockCalls;
   readonly #members: MemberCalls;
   readonly #tables: Tables;
@@ -112,7 +112,7 @@ export class RegistryClient implements Registry {
     this.limits = new ClientLimits(calls);
     this.access = new ClientAccess(calls);
     this.hashTree = new ClientHashTree(calls, members);
-    this.#candidates = new Candidates(this.#calls);
+    this.candidates = new Candidates(this.#calls);
     this.#lockCalls = new LockCalls(calls);
     this.#commit = commitThrough(calls, this.#lockCalls.fences);
     this.#tables = new Tables(calls);
@@ -223,7 +223,7 @@ export class RegistryClient implements Registry {
 
   election(name: Key): Election {
     encodeKey(name, 'name');
-    return new RegistryElection(this, this.#calls, this.#lockCalls, this.#candidates, name);
+    return new RegistryElection(this, this.#calls, this.#lockCalls, this.candidates, name);
   }
 
   async dropMachine(name: string, options?: CallOptions): Promise<void> {
@@ -321,7 +321,7 @@ export class RegistryClient implements Registry {
     // Jobs drain first, since their handlers may hold locks.
     const jobs = this.jobs.stop();
     if (this.jobs.worker.drainMs !== undefined) await jobs;
-    const leaders = this.#candidates.stop();
+    const leaders = this.candidates.stop();
     const functions = this.#lockCalls.abort();
     // Await only if needed: meanwhile the registry accepts calls, which those functions may make.
     if (functions !== undefined) await functions;

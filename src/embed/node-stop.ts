@@ -1,14 +1,14 @@
 /** The order of a stop. Each kind of node supplies its steps, and `stopPlan` their deadlines. */
 import { planAfter, SharedCall, stopPlan } from '../base/index.ts';
 import type { StopPlan, StopSettings } from '../base/index.ts';
-import type { ClientJobs } from '../client/jobs/jobs.ts';
+import type { RegistryClient } from '../client/registry-client.ts';
 import type { Leaderships } from './leaderships.ts';
 import type { LocalMachines } from './local-machines.ts';
 
 /** The work that a program does through its node. */
 interface ProgramWork {
   /** Returns undefined until the node has one. `close` waits for jobs, and releases locks. */
-  readonly client: () => { readonly jobs: ClientJobs; close(): Promise<void> } | undefined;
+  readonly client: () => Pick<RegistryClient, 'jobs' | 'candidates' | 'close'> | undefined;
   readonly effects: Pick<LocalMachines, 'stop'>;
   readonly leaderships: Pick<Leaderships, 'end'>;
 }
@@ -57,6 +57,11 @@ export class NodeStop {
     const { program } = this.#steps;
     void program?.client()?.jobs.stop();
     if (program !== undefined && plan.handOverMs > 0) void this.#beginHandOver(program);
+  }
+
+  /** Stops the calls of `Election.lead`, as a drain of the service. */
+  async stopLeading(forMs: number): Promise<void> {
+    await this.#steps.program?.client()?.candidates.drain(forMs);
   }
 
   /** @param handOverMs replaces a replica's option `handOver`, and bounds the drain of jobs */

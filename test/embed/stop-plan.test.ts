@@ -107,7 +107,7 @@ function notedNode(settings: StopSettings, hasJob = false) {
   const stopper = new NodeStop(settings, {
     now: () => clock.ms,
     program: {
-      client: () => ({ jobs, close }),
+      client: () => ({ jobs, close, candidates: undefined as never }),
       effects: { stop: (ms) => (note(`effects ${ms}`), effect!.ended) },
       leaderships: { end: () => note('end leaderships') },
     },

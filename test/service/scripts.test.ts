@@ -209,6 +209,33 @@ describe('the start and the end of a server', { concurrency: 2 }, () => {
   });
 });
 
+describe('candidates of a service', { concurrency: 2 }, () => {
+  const leads = `const lead = (who) => registry.election('boss').lead(who, async ({ signal }) => {
+    console.log(who, 'leads');
+    await until('the end', () => signal.aborted);
+    await sleep(who === 'new' ? 3000 : 0);
+    console.log(who, 'ends');
+  });
+  lead('old');`;
+
+  test('[LOCK-303] neither a script nor a build leads', async (t) => {
+    const { run } = project(t);
+    assert.equal(await run(`${leads} await registry.put('a', ''); await sleep(300);`), '');
+    assert.equal(await run(leads + TRY_START, { NEXT_PHASE: 'phase-production-build' }), '');
+  });
+
+  test('[LOCK-303] a second call replaces the first, and a shutdown drains it', async (t) => {
+    const { start, run } = project(t);
+    const server = start(`${leads} process.on('SIGUSR2', () => lead('new')); await node.start();`);
+    await server.prints('old leads');
+    void server.kill('SIGUSR2');
+    await server.prints('new leads');
+    assert.deepEqual(await server.kill('SIGTERM'), [0, null]);
+    assert.equal(server.seen.out, 'old leads\nold ends\nnew leads\nnew ends\n');
+    assert.equal(await run("console.log((await registry.lockQueue('boss')).length)"), '0');
+  });
+});
+
 describe('deploys of a service', { concurrency: 2 }, () => {
   test('[SERVICE-11] production can roll a new version back', async (t) => {
     const { run } = project(t);

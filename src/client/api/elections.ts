@@ -95,6 +95,9 @@ export interface Election {
    * Resolves once `options.signal` or the close of the client has stopped it. Rejects if a campaign
    * cannot succeed, as with `denied`. If `body` throws while it leads, it resigns and rejects,
    * unless that is Holdfast's error for an outage or a loss: then it warns, and campaigns again.
+   *
+   * In a service it campaigns only after `start`, and a later call for the same election replaces
+   * it. A shutdown stops it at once, and gives `body` the `drainTimeout`.
    */
   lead(value: Value, body: LeadFunction, options?: LeadOptions): Promise<void>;
   /**

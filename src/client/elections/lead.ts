@@ -30,13 +30,32 @@ export class Candidates {
   readonly #functions = new PendingWork();
   /** The sessions of the running functions. */
   readonly #leading = new Set<number>();
+  /** In a service: aborts at its `start`, and the latest candidate of each election. */
+  #service: { started: AbortController; latest: Map<string, AbortController> } | undefined;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
   }
 
+  /**
+   * Treats candidates as a service treats jobs: they wait for `resume`, so that a script or a build
+   * never leads, and one that a reloaded module declares again replaces the earlier one.
+   */
+  pause(): void {
+    this.#service = { started: sharedController(), latest: new Map() };
+  }
+
+  resume(): void {
+    this.#service?.started.abort();
+  }
+
+  /** Whether a service has any candidate. */
+  get areDeclared(): boolean {
+    return Boolean(this.#service?.latest.size);
+  }
+
   async lead(
-    election: Election,
+    { election, key }: { readonly election: Election; readonly key: string },
     value: Value,
     body: LeadFunction,
     options: LeadOptions,
@@ -52,8 +71,16 @@ export class Candidates {
     }
     this.#closing.signal.throwIfAborted();
     const proclaimed = encodeValue(value);
-    using stop = firstOf([this.#closing.signal, options.signal]);
+    const [{ started, latest } = {}, replaced] = [this.#service, new AbortController()];
+    latest?.get(key)?.abort();
+    latest?.set(key, replaced);
+    using stop = firstOf([this.#closing.signal, options.signal, replaced.signal]);
     const { signal } = stop;
+    onAbort(signal, () => latest?.delete(key));
+    if (started !== undefined) {
+      using due = firstOf([started.signal, signal]);
+      await aborted(due.signal);
+    }
     const campaign = (): Promise<Leadership> =>
       election.campaign(proclaimed, { ...options, signal });
     while (!signal.aborted) {
@@ -78,11 +105,10 @@ export class Candidates {
     const { signal } = term;
     const { name, session, token } = leadership;
     if (signal.aborted) return;
-    const ended = new Promise<void>((resolve) => onAbort(signal, resolve));
     this.#leading.add(session);
     try {
       await body({ name, session, token, signal, proclaim: leadership.proclaim.bind(leadership) });
-      await ended;
+      await aborted(signal);
     } catch (error) {
       // A call of the function may notice an outage or a loss before the signal does.
       if (!signal.aborted && !mayPass(error)) throw error;
@@ -100,15 +126,21 @@ export class Candidates {
    * ended, or their time is over. The session of a function that still runs is left to expire.
    */
   stop(): Promise<void> | undefined {
-    this.#closing.abort(registryClosed());
-    return this.#functions.isIdle ? undefined : this.#awaitFunctions();
+    return this.drain(FUNCTIONS_MS)?.finally(() => {
+      for (const session of this.#leading) this.#calls.sessions.leaveToCluster(session);
+    });
   }
 
-  async #awaitFunctions(): Promise<void> {
-    const { environment, sessions } = this.#calls;
-    await this.#functions.idleWithin(FUNCTIONS_MS, environment);
-    for (const session of this.#leading) sessions.leaveToCluster(session);
+  /** Stops all candidates, and waits for their functions if any run. Each leads until then. */
+  drain(forMs: number): Promise<void> | undefined {
+    this.#closing.abort(registryClosed());
+    if (this.#functions.isIdle) return undefined;
+    return this.#functions.idleWithin(forMs, this.#calls.environment);
   }
+}
+
+function aborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => (signal.aborted ? resolve() : onAbort(signal, resolve)));
 }
 
 function mayPass(error: unknown): boolean {

@@ -76,8 +76,9 @@ export class RegistryElection implements Election {
     return leaderOf(await this.#registry.get(this.#name, options));
   }
 
-  lead(value: Value, body: LeadFunction, options: LeadOptions = {}): Promise<void> {
-    return this.#candidates.lead(this, value, body, options);
+  async lead(value: Value, body: LeadFunction, options: LeadOptions = {}): Promise<void> {
+    const key = encodeKey(this.#name, 'name');
+    await this.#candidates.lead({ election: this, key }, value, body, options);
   }
 
   observe(options: ObserveOptions = {}): AsyncGenerator<ElectionEvent, void, undefined> {

@@ -123,9 +123,12 @@ function warnIfNotStarted(service: Service, log: NodeLogger): void {
     const { phase } = service.status();
     // A script that has made its calls ends without a warning.
     const isOwed = phase === 'idle' || (phase === 'running' && exitCode === undefined);
-    if (!isOwed || !worker.isPaused || worker.drainMs === undefined) return;
+    const hasJobs = worker.drainMs !== undefined;
+    if (!isOwed || !worker.isPaused || !(hasJobs || service.registry.candidates.areDeclared))
+      return;
+    const what = hasJobs ? 'jobs' : 'candidates';
     const remedy = 'call `await node.start()` where the server starts';
-    log.write('warn', `the jobs of ${service.name} do not run in this process: ${remedy}`);
+    log.write('warn', `the ${what} of ${service.name} do not run in this process: ${remedy}`);
   };
   const cancel = systemTimers.setDeadline(NOT_STARTED_MS, check);
   process.on('beforeExit', check);

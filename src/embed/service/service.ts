@@ -97,6 +97,7 @@ export class Service implements HoldfastService {
     this.jobs = this.registry.jobs;
     this.jobs.replacesHandlers = true;
     this.jobs.worker.isPaused = true;
+    this.registry.candidates.pause();
     this.#leaderships = new Leaderships(name);
     const unhosted = {
       machineOf: (machine: string) => options.machines?.[machine]?.guest(),
@@ -124,6 +125,7 @@ export class Service implements HoldfastService {
       Object.assign(this.#settings, { sessionTtlMs });
     this.#host = host;
     this.jobs.worker.resume();
+    this.registry.candidates.resume();
   }
 
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {
@@ -140,6 +142,7 @@ export class Service implements HoldfastService {
     await this.#start();
     if (this.#phase.type !== 'running') return;
     this.jobs.worker.resume();
+    this.registry.candidates.resume();
     this.#enter(this.#phase);
   }
 

@@ -58,6 +58,9 @@ export class Participant {
       this.hasFailed = true;
       this.log.write('error', `afterShutdown: ${messageOf(error)}. Fix the function that threw`);
     });
+    this.#drains.add(() =>
+      node.stopper.stopLeading(Math.min(this.settings.drainTimeoutMs, MAX_TIMER_MS)),
+    );
     if (this.settings.drain !== undefined) this.#drains.add(this.settings.drain);
     void node.stopped.then(() => (this.#node = undefined));
   }

@@ -176,6 +176,7 @@ export class ThreadNode extends ClientNode {
     return {
       registry,
       jobs: registry.jobs,
+      candidates: registry.candidates,
       nodeFailed,
       backup,
       machine: (definition) => registry.machine(definition),
