@@ -126,6 +126,17 @@ test('[SESS-522] a lock that has failed in a long outage is removed after it', a
   assert.equal((await time.until(registry.lockQueue('n'))).length, 0);
 });
 
+test('[SESS-520] without a leader, a first write or lock waits for its session', async () => {
+  const { time, cluster, another } = await connected();
+  cluster.leader = '';
+  const registry = another();
+  await time.until(registry.revision());
+  cluster.fateOf = () => ({ type: 'held' });
+  for (const call of [() => registry.put('k', 'v'), () => registry.acquire('n')])
+    await time.until(failure(call()));
+  assert.deepEqual([cluster.count('put'), cluster.count('lock')], [0, 0]);
+});
+
 test('[SESS-520] a client whose revision is too old sends its command again', async () => {
   const { time, cluster, registry } = await connected();
   forgetTickets(cluster, true);

@@ -43,6 +43,10 @@ export class DeferredLink implements Link {
     return this.#link?.clusterId ?? '';
   }
 
+  get isLeaderless(): boolean {
+    return this.#link?.isLeaderless === true;
+  }
+
   get revision(): number {
     return this.#link?.revision ?? 0;
   }

@@ -123,6 +123,8 @@ export interface Link {
   readonly level?: number;
   /** The revision that the current node has announced; 0 or absent if it announced none. */
   readonly revision?: number;
+  /** Whether the link is connected to a node that knows no leader. */
+  readonly isLeaderless?: boolean;
   /** The client's local address on the current connection; undefined for an in-process channel. */
   readonly localAddress?: string | undefined;
   /** Sets a function to call before each incoming message is processed. */

@@ -142,6 +142,10 @@ export class RetryingLink implements Link {
     return this.#options.pin?.clusterId ?? '';
   }
 
+  get isLeaderless(): boolean {
+    return this.#connector.current?.leader === '';
+  }
+
   get revision(): number {
     return this.#connector.current?.revision ?? 0;
   }

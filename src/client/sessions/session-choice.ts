@@ -213,6 +213,8 @@ export class SessionChoice implements ClientSessions {
   /** Returns undefined unless the cluster is known to support opening commands. */
   #openingCommand(wanted: SessionRequest, command: RegistryCommand): OpeningCommand | undefined {
     if (!supports(this.#calls.link.level ?? 0, 'openingCommands')) return undefined;
+    // In an outage `openSession` fails first, so the command itself is certainly not applied.
+    if (this.#calls.link.isLeaderless === true) return undefined;
     const client = describeClient(this.#calls);
     const metadata = encodeSessionMetadata({
       ...(client && { client }),
