@@ -85,6 +85,8 @@ export class Fleet implements FleetView {
     if (isListed && others.some((one) => this.discovery.hasReturned(one.address, startedAtMs))) {
       this.safety.isBeyondAssumption = true;
       this.met('staleBothWays');
+      // The checks would compare what this replica applies with the wrong cluster.
+      this.violations.endsAtMs = this.world.now;
     } else {
       this.violations.report('own-service', `${id} joins the cluster of another service`, [id]);
     }

@@ -1,6 +1,6 @@
 /**
- * Delivers completed commands once more to some node, as if that node had been frozen since a
- * client first tried it. The registry has to deduplicate them, however late they are.
+ * Delivers completed commands once more to some node of their cluster, as if that node had been
+ * frozen since a client first tried it. The registry has to deduplicate them at any time.
  */
 import type { Request, Response } from '../../src/protocol/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -31,21 +31,24 @@ export class LateCommands {
     if (this.#random() < SHARE) this.#open.set(request.id, request);
   }
 
-  onResponse({ id }: Response, parts: readonly SentPart[]): void {
+  onResponse({ id }: Response, parts: readonly SentPart[], clusterId: string): void {
     const request = this.#open.get(id);
     this.#open.delete(id);
     // A command without a sequence number or a cached result would be applied as a new one.
     if (request === undefined || !parts.every((part) => this.#safety.isDone(part))) return;
     const { world, network } = this.#cluster;
     const latencyMs = network.latencyMs(this.#random);
-    world.after(latencyMs * MAX_LATENCIES ** this.#random(), () => this.#arrives(request, parts));
+    world.after(latencyMs * MAX_LATENCIES ** this.#random(), () =>
+      this.#arrives(request, parts, clusterId),
+    );
   }
 
-  #arrives(request: Proposal, parts: readonly SentPart[]): void {
+  #arrives(request: Proposal, parts: readonly SentPart[], clusterId: string): void {
     const { hosts, sometimes, world } = this.#cluster;
     const nodes = [...hosts.values()].flatMap(({ node }) => (node?.isStarted ? [node] : []));
     const node = nodes[Math.floor(this.#random() * nodes.length)];
-    if (node === undefined) return;
+    // Beside a restored cluster the former one may still run.
+    if (node?.raft.status().clusterId !== clusterId) return;
     sometimes.met('commandCameAgain');
     node.incarnation.run(() => {
       const channel = node.openChannel?.({

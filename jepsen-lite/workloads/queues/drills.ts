@@ -62,6 +62,8 @@ export async function loseSessions(service: Service, context: Context): Promise<
   const outage = { type: 'lost', outageMs: 2 * OWN_TTL_MS } as const;
   await Promise.all([context.programs.interrupting(outage, () => addAny(cut.running)), ending]);
   cut.running.exit();
+  // Its session must expire before the faults begin, which could use up the job's attempts.
+  await context.pause(OWN_TTL_MS);
 }
 
 /** Resolves to the job's id, unless memory is short. */
