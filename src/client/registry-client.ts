@@ -54,7 +54,7 @@ import { allRecords, countKeys, getKey, listKeys } from './keys/key-reads.ts';
 import { changeKey, putKey } from './keys/key-writes.ts';
 import type { Link } from './link/link.ts';
 import type { MemberCalls } from './link/member-calls.ts';
-import { RegistryElection } from './locks/election.ts';
+import { RegistryElection } from './elections/election.ts';
 import { LockCalls } from './locks/lock-calls.ts';
 import { listLocks, lockQueue } from './locks/lock-reads.ts';
 import { dropMachine } from './machines/drop-machine.ts';

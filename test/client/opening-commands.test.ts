@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { levelFor } from '../../src/base/index.ts';
 import {
   BARE_HEADER,
+  decodeCommand,
   encodeCommand,
   GUEST,
   openedIn,
@@ -127,14 +128,21 @@ test('[SESS-522] a lock that has failed in a long outage is removed after it', a
 });
 
 test('[SESS-520] without a leader, a first write or lock waits for its session', async () => {
-  const { time, cluster, another } = await connected();
-  cluster.leader = '';
-  const registry = another();
-  await time.until(registry.revision());
-  cluster.fateOf = () => ({ type: 'held' });
-  for (const call of [() => registry.put('k', 'v'), () => registry.acquire('n')])
-    await time.until(failure(call()));
-  assert.deepEqual([cluster.count('put'), cluster.count('lock')], [0, 0]);
+  for (const call of [
+    (one: Harness['registry']) => one.put('k', 'v'),
+    (one: Harness['registry']) => one.acquire('n'),
+  ]) {
+    const { time, cluster, registry } = await connected();
+    cluster.elect('');
+    await time.advance(10);
+    const sent = new Set();
+    cluster.fateOf = (request) => {
+      if (request.type === 'propose') sent.add(decodeCommand(request.command).command.type);
+      return { type: 'lost' };
+    };
+    await time.until(failure(call(registry)));
+    assert.deepEqual([...sent], ['openSession']);
+  }
 });
 
 test('[SESS-520] a client whose revision is too old sends its command again', async () => {

@@ -4,11 +4,11 @@ import { PORT, vanished } from './hosts.mjs';
 import { byIp, eventually, outlast, startPeers } from './steps.mjs';
 
 const ROUND_TRIP_MS = 200;
-/** The round trips of each call. `acquire` first opens a session, and `lock` is given one. */
+/** The round trips of each call. `acquire` also opens a session, and `lock` is given one. */
 const ROUND_TRIPS = {
-  client: { put: 2, get: 2, acquire: 4, release: 2, lock: 2, unlock: 2 },
-  follower: { put: 2, get: 2, acquire: 4, release: 2, lock: 2, unlock: 2 },
-  leader: { put: 1, get: 1, acquire: 2, release: 1, lock: 1, unlock: 1 },
+  client: { put: 2, get: 2, acquire: 2, release: 2, lock: 2, unlock: 2 },
+  follower: { put: 2, get: 2, acquire: 2, release: 2, lock: 2, unlock: 2 },
+  leader: { put: 1, get: 1, acquire: 1, release: 1, lock: 1, unlock: 1 },
 };
 
 /** Repeats the calls until each was once less than a round trip slower than its count allows. */

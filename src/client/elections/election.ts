@@ -4,11 +4,11 @@ import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { compare } from '../transactions/compares.ts';
 import { sharedController } from '../time/waiting.ts';
-import type { Hold } from './hold.ts';
-import type { LockCalls } from './lock-calls.ts';
+import type { Hold } from '../locks/hold.ts';
+import type { LockCalls } from '../locks/lock-calls.ts';
 import { commitThrough } from '../transactions/commit.ts';
 import { transaction } from '../transactions/transaction.ts';
-import { invalidOptions, lockRequest } from './lock-values.ts';
+import { invalidOptions, lockRequest } from '../locks/lock-values.ts';
 import { encodeKey, encodeValue } from '../values/records.ts';
 import { op } from '../transactions/operations.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
@@ -27,8 +27,8 @@ import type { Registry } from '../api/registry.ts';
 import type { Comparison } from '../api/transactions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { throwAsUnknown } from '../link/errors.ts';
-import type { Candidates } from '../elections/lead.ts';
-import { leaderOf, observe } from '../elections/observe.ts';
+import type { Candidates } from './lead.ts';
+import { leaderOf, observe } from './observe.ts';
 
 export class RegistryElection implements Election {
   readonly #registry: Registry;
