@@ -254,6 +254,14 @@ export class RegistryStateMachine {
     };
   }
 
+  /** Replaces the state with that of an unused machine. Revisions and tokens keep growing. */
+  restartFrom(unused: RegistryStateMachine): void {
+    const restorer = this.restorer();
+    const next = this.#current.state.store.revision + 1;
+    for (const chunk of beginningAt(next, unused.#current.state)) restorer.push(chunk);
+    restorer.finish();
+  }
+
   #replaceState(state: RegistryState): void {
     state.clock = this.#current.state.clock;
     state.loginExpiry.inherit(this.#current.state.loginExpiry);

@@ -102,8 +102,45 @@ test("[SERVICE-8] it takes over a program's own service, and opens nothing", asy
   await node.advance('3d');
   assert.equal((await own.registry.get('reports'))?.text(), '3');
   assert.equal(process.listenerCount('SIGTERM'), listeners);
-  assert.throws(() => testService(own), /is in use/);
+  await own.stop();
+  assert.throws(() => testService(own), /has stopped/);
+  await using used = Holdfast.service('used', { endpoints: ['127.0.0.1:1'], log: () => {} });
+  used.start().catch(() => {});
+  assert.throws(() => testService(used), /is in use/);
   assert.throws(() => testService({ nwo: now } as never), /nwo/);
+});
+
+test("[SERVICE-8] each test gets the program's own service without the last one's data", async () => {
+  const lines: string[] = [];
+  const bell = defineStateMachine<{ rings: number }, null, void, undefined, undefined, number>({
+    name: 'bell',
+    state: () => ({ rings: 0 }),
+    apply: (state, _, { effect }) => effect(++state.rings),
+  });
+  const log = (level: string, line: string) => level === 'warn' && lines.push(line);
+  const own = Holdfast.service('reset', { machines: { bell }, log });
+  const { jobs, registry } = own;
+  const seen: unknown[] = [];
+  jobs.cron('report', '0 2 * * *', ({ due }) => seen.push(due.toISOString()));
+  const mails = jobs.queue<string>('mails');
+  mails.work((data) => seen.push(data));
+  void own.machine(bell).effects((rings) => void seen.push(rings));
+  let held;
+  for (const year of [2030, 2030, 2020, 2040]) {
+    testService(own);
+    const node = testService(own, { now: new Date(`${year}-01-02T01:00Z`) });
+    assert.notEqual(held?.signal.aborted, false);
+    assert.equal(await registry.increment('n'), 1);
+    await registry.put('brief', '', { ttl: '1h' });
+    await own.machine(bell).propose(null);
+    await mails.add('soon', { delay: '1m', key: 'same' });
+    await mails.add('never', { delay: '3h' });
+    await node.advance('2h');
+    assert.deepEqual(seen.splice(0), [1, 'soon', `${year}-01-02T02:00:00.000Z`]);
+    assert.equal(await registry.get('brief'), undefined);
+    held = await registry.acquire('left', { try: true });
+  }
+  assert.deepEqual(lines, []);
 });
 
 test('[LOCK-300] a service leads again after a loss, until it stops', async () => {

@@ -72,6 +72,23 @@ async function checkEdits(project, { dev, shop }) {
   server.assertQuiet();
 }
 
+/** For a framework that reloads its modules in one process. */
+async function checkRename(project, { dev }) {
+  project.append('.env', 'HOLDFAST_DATA=data');
+  const server = await serve(project, dev);
+  try {
+    assert.ok(existsSync(join(project.directory, 'data')));
+    assert.ok((await server.request('POST', '/import')) < 300, server.output);
+    project.edit(project.jobsFile, "cron('report'", "cron('renamed'");
+    await server.prints(/the job report stops/, () => server.loadPage());
+    await server.prints(THREE_RUNS);
+  } finally {
+    killCommands();
+    project.edit(project.jobsFile, "cron('renamed'", "cron('report'");
+    rmSync(join(project.directory, '.env'));
+  }
+}
+
 async function checkBuild(project, { dev, build }) {
   const server = await serve(project, dev);
   const built = await project.run(build);
@@ -163,6 +180,8 @@ for (const name of positionals.length > 0 ? positionals : known) {
     });
 
     test('after each of two edits only the newest job runs', () => checkEdits(project, framework));
+    if (name === 'next' || name === 'sveltekit')
+      test('.env counts, and a renamed job stops', () => checkRename(project, framework));
     if (framework.build !== undefined)
       test('a build beside the service disturbs nothing', () => checkBuild(project, framework));
     test('a lock in a route holds in two servers, and its request outlasts SIGTERM', () =>

@@ -40,6 +40,7 @@ export class Project {
     for (const { text } of blocks) {
       const name = /^\/\/ (\S+)\n/.exec(text)?.[1];
       if (name !== undefined) this.append(name, forTest(text));
+      if (text.includes("cron('report'")) this.jobsFile ??= name;
     }
     for (const [name, content] of Object.entries(files)) this.append(name, content);
     this.append('package.json', { name: 'shop', private: true, ...manifest });

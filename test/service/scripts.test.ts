@@ -158,19 +158,51 @@ describe('a service in development', { concurrency: 2 }, () => {
     assert.equal(await run(`process.argv[1] = 'a.test.js'; ${counts}`, ofNode), '1');
     assert.deepEqual(readdirSync(cwd), ['package.json']);
   });
+});
 
-  test('[SERVICE-3] a job that a reloaded module has dropped is named', async (t) => {
-    const { start, cwd } = project(t);
-    const declares = `import { Holdfast } from '${entry}';
-      const { jobs } = Holdfast.service('shop');
-      for (const name of new URL(import.meta.url).searchParams.keys())
-        jobs.queue(name).work(() => {});`;
-    for (const file of ['a.mjs', 'b.mjs']) writeFileSync(join(cwd, file), declares);
-    const loads = ['a.mjs?kept&old', 'b.mjs?other', 'a.mjs?kept&new', 'a.mjs?new&kept'];
-    const source = loads.map((one) => `await import('./${one}');`).join('');
-    const server = start(source + SERVER, { NODE_ENV: 'development' });
-    await server.prints('ready');
-    assert.deepEqual(server.seen.err.match(/\w+(?= was not declared again)/g), ['old']);
+describe('a development server', { concurrency: 2 }, () => {
+  test('[SERVICE-3] a job that an edited module has dropped stops', async (t) => {
+    const { start } = project(t);
+    const source = `const { writeFileSync } = await import('node:fs');
+      Object.assign(globalThis, { service: Holdfast.service, ran: [] });
+      let saves = 0;
+      async function save(file, ...names) {
+        await sleep(20);
+        writeFileSync(file, \`const { jobs } = service('shop');
+          export const declare = (name) => jobs.queue(name).work(() => ran.push(name));
+          for (const name of \${JSON.stringify(names)}) await declare(name);\`);
+        return await import(\`./\${file}?\${saves++}\`);
+      }
+      await node.start();
+      await save('a.mjs', 'kept', 'old');
+      (await save('b.mjs', 'other')).declare('later');
+      await save('c.mjs', 'last');
+      await save('a.mjs', 'new', 'kept');
+      await save('c.mjs');
+      await sleep(1_100);
+      for (const name of ['old', 'last', 'kept', 'other', 'later', 'new'])
+        await node.jobs.queue(name).add(1);
+      while (ran.length < 4) await sleep(20);
+      console.log(ran.sort().join(), 'ran');`;
+    const server = start(source, { NODE_ENV: 'development' });
+    await server.prints('kept,later,new,other ran');
+    assert.deepEqual(server.seen.err.match(/\w+(?= stops, since)/g), ['old', 'last']);
+  });
+
+  test('[SERVICE-4] under `vite dev` the variables of .env files count', async (t) => {
+    const { run, cwd } = project(t);
+    writeFileSync(join(cwd, '.env'), '\uFEFFHOLDFAST_DATA="shared"\r\nOTHER=1\r\n');
+    writeFileSync(join(cwd, '.env.staging.local'), 'HOLDFAST_DATA=own # mine');
+    for (const [command, folder, variables] of [
+      ['server.js', '.holdfast', {}],
+      ['vite dev', 'given', { HOLDFAST_DATA: 'given' }],
+      ['vite.js --mode staging', 'own', {}],
+      ['vite dev', 'shared', {}],
+    ] as const) {
+      const source = `process.argv.push(...'${command}'.split(' ')); await registry.get('k');`;
+      await run(source, { NODE_ENV: 'development', ...variables });
+      assert.ok(readdirSync(cwd).includes(folder), command);
+    }
   });
 });
 

@@ -42,6 +42,8 @@ export class ClientJobs implements Jobs {
   hasBackups = false;
   /** Whether a second handler for a name replaces the first, as in a reloaded module. */
   replacesHandlers = false;
+  /** Called two frames below the program's call of `cron` or `work`. */
+  onDeclared: ((name: string, handler: JobHandler) => void) | undefined;
   readonly #host: JobsHost;
   readonly #warned = new Set<string>();
   #hasCheckedStore = false;
@@ -131,7 +133,9 @@ export class ClientJobs implements Jobs {
       const drainMs = drainOf(options);
       if (queue.settings === settings) await this.awaitStop(this.worker.remove(queue, drainMs));
     };
-    return { stop, [Symbol.asyncDispose]: () => stop() };
+    const handler = { stop, [Symbol.asyncDispose]: () => stop() };
+    this.onDeclared?.(settings.name, handler);
+    return handler;
   }
 
   /** `testJobs` and `testService` move their clock meanwhile. */

@@ -62,11 +62,6 @@ export class JobWorker {
     return all.size === 0 ? undefined : Math.max(...all);
   }
 
-  /** One object for each handler, which a new declaration replaces. */
-  get handlers(): readonly { readonly name: string }[] {
-    return Array.from(this.#queues.values(), ({ settings }) => settings);
-  }
-
   get runs(): ReadonlySet<object> {
     return this.#runs;
   }

@@ -10,16 +10,17 @@ import { startWithShutdown } from '../shutdown/process-shutdown.ts';
 import type { HoldfastService, ServiceOptions } from './api.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
-import { reloadWatcher } from './reloads.ts';
+import { Reloads, type Script } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
-import { isBuild, isTest, withVariables } from './variables.ts';
+import { isBuild, isTest, withEnvFiles, withVariables } from './variables.ts';
 
 /** Other copies of the package read this, so a later release may only add members. */
 interface Entry {
   readonly service: HoldfastService;
   readonly options: ServiceOptions;
   readonly log: Pick<NodeLogger, 'write'>;
-  readonly onCall: (file: string) => void;
+  /** Set in development. */
+  readonly reloads?: Pick<Reloads, 'runs'>;
 }
 
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
@@ -40,7 +41,7 @@ function entries(): Map<string, Entry> {
 export function serviceNamed(
   name: string,
   options: ServiceOptions | undefined,
-  caller: () => string,
+  caller: () => Script,
 ): HoldfastService {
   if (typeof name !== 'string' || !NAME.test(name)) {
     const rule = `a name like 'shop': 1 to 64 letters or digits, with "-", "_" or "." between`;
@@ -51,7 +52,7 @@ export function serviceNamed(
   const entry = isCurrent ? known : newEntry(name, options ?? known?.options ?? {});
   entries().set(name, entry);
   if (options !== undefined) warnOfChanges(entry, options);
-  if (process.env['NODE_ENV'] === 'development') entry.onCall(caller());
+  entry.reloads?.runs(caller());
   return entry.service;
 }
 
@@ -63,8 +64,10 @@ function newEntry(name: string, options: ServiceOptions): Entry {
     processHost(name, options, log, () => service),
   );
   if (!isTest(process.env) && !isBuild(process.env)) warnIfNotStarted(service, log);
-  const onCall = reloadWatcher(service.jobs.worker, (text) => log.write('warn', text));
-  return { service, options, log, onCall };
+  if (process.env['NODE_ENV'] !== 'development') return { service, options, log };
+  const reloads = new Reloads((text) => log.write('warn', text));
+  service.jobs.onDeclared = reloads.onDeclared;
+  return { service, options, log, reloads };
 }
 
 function processHost(
@@ -88,7 +91,7 @@ function processHost(
     keepAlive: keeperOf(() => void service().stop()),
     backend() {
       if (isBuild(process.env)) return undefined;
-      const chosen = withVariables(options, process.env);
+      const chosen = withVariables(options, withEnvFiles(process.env));
       log.configure(chosen);
       const backend = backendOf(name, chosen, log);
       const line = `${name} ${backend.description}`;

@@ -1,37 +1,77 @@
-/** Notices a job that a development server's reloaded module no longer declares. */
-import type { JobWorker } from '../../client/jobs/worker.ts';
+/** Stops the jobs that a development server's reloaded module no longer declares. */
+import { statSync } from 'node:fs';
+import { findSourceMap, type SourceOrigin } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import type { JobHandler } from '../../client/api/jobs.ts';
+import { systemTimers } from '../../system/index.ts';
 
-/** Returns the file that has called `entry`, without the position and a bundler's query. */
-export function callerOf(entry: (...args: never[]) => unknown): string {
-  const trace: { stack?: unknown } = {};
-  Error.captureStackTrace(trace, entry);
-  return (
-    String(trace.stack)
-      .split('\n')[1]
-      ?.replace(/(\?.*|:\d+:\d+\)?)$/, '') ?? ''
-  );
+/** One version of a file. */
+export interface Script {
+  readonly file: string;
+  readonly version: number;
 }
 
-/**
- * Returns a function to call at each `Holdfast.service`. It only warns: a function that declares
- * another job at each call looks like a reloaded module.
- */
-export function reloadWatcher(
-  worker: JobWorker,
-  warn: (text: string) => void,
-): (file: string) => void {
-  const declaredIn = new Map<string, readonly object[]>();
-  return (file) => {
-    const before = new Set(worker.handlers);
-    queueMicrotask(() => {
-      const { handlers } = worker;
-      const kept = handlers.filter((one) => before.has(one) && declaredIn.get(file)?.includes(one));
-      const added = handlers.filter((one) => !before.has(one));
-      declaredIn.set(file, added);
-      for (const { name } of kept) {
-        const remedy = 'If you have renamed or deleted it, restart the development server';
-        warn(`the job ${name} was not declared again, and keeps its old code. ${remedy}`);
-      }
-    });
+/** Returns the script that has called `entry`. One without a known file never changes. */
+export function callerOf(entry: (...args: never[]) => unknown, skipped = 0): Script {
+  const prepareStackTrace: unknown = Reflect.get(Error, 'prepareStackTrace');
+  const trace: { stack?: NodeJS.CallSite | undefined } = {};
+  Reflect.set(Error, 'prepareStackTrace', (_: Error, sites: NodeJS.CallSite[]) => sites[skipped]);
+  Error.captureStackTrace(trace, entry);
+  const { stack: site } = trace;
+  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
+  try {
+    const file = sourceOf(site!);
+    return { file, version: statSync(file).mtimeMs };
+  } catch {
+    return { file: '', version: 0 };
+  }
+}
+
+/** Next.js runs a module as a part of several chunks. Their source maps name its file. */
+function sourceOf(site: NodeJS.CallSite): string {
+  const script = site.getScriptNameOrSourceURL()!;
+  if (!/\.next\b|^webpack/.test(script)) return pathOf(script);
+  const origin = findSourceMap(script)!.findOrigin(site.getLineNumber()!, site.getColumnNumber()!);
+  return pathOf((origin as SourceOrigin).fileName);
+}
+
+function pathOf(name: string): string {
+  return name.startsWith('file:') ? fileURLToPath(name) : name;
+}
+
+/** A module may await something between its declarations. */
+const EVALUATION_MS = 1_000;
+
+export class Reloads {
+  readonly #declared = new Map<string, { script: Script; handler: JobHandler }>();
+  /** The latest version of each file. */
+  readonly #versions = new Map<string, number>();
+  readonly #warn: (text: string) => void;
+
+  constructor(warn: (text: string) => void) {
+    this.#warn = warn;
+  }
+
+  readonly onDeclared = (name: string, handler: JobHandler): void => {
+    const script = callerOf(this.onDeclared, 2);
+    this.#declared.set(name, { script, handler });
+    this.runs(script);
   };
+
+  /** A script has declared a job, or has asked for the service. */
+  runs({ file, version }: Script): void {
+    const isEdited = version !== (this.#versions.get(file) ?? version);
+    this.#versions.set(file, version);
+    if (isEdited) systemTimers.setDeadline(EVALUATION_MS, () => this.#stopDropped());
+  }
+
+  #stopDropped(): void {
+    for (const [name, { script, handler }] of this.#declared) {
+      if (script.version === this.#versions.get(script.file)) continue;
+      this.#declared.delete(name);
+      void handler.stop();
+      const fact = `the job ${name} stops, since its edited file has not declared it again`;
+      this.#warn(`${fact}. If it should run, restart the development server`);
+    }
+  }
 }

@@ -1,13 +1,14 @@
 /** Reads from the environment variables what a service's options leave open. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
+import { parseEnv } from 'node:util';
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
 import { parseAddresses, parseDiscover } from '../../base/index.ts';
 import { parseSwitch } from '../../protocol/index.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
 import type { ServiceOptions } from './api.ts';
+import { temporaryFolder } from './temporary-folder.ts';
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -88,6 +89,18 @@ export function withVariables(given: ServiceOptions, variables: Variables): Serv
   return { discover: 'local', insecure: false, ...options };
 }
 
+/** Adds our variables from the files that `vite dev` reads, but keeps out of `process.env`. */
+export function withEnvFiles(variables: Variables): Variables {
+  const isVite = /^vite(\.js)?$/.test(basename(process.argv[1] ?? ''));
+  if (!isVite || variables['NODE_ENV'] !== 'development') return variables;
+  const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? 'development';
+  const found = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`]
+    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
+    .flatMap((file) => Object.entries(parseEnv(readFileSync(file, 'utf8').trimStart())))
+    .filter(([name]) => name.startsWith('HOLDFAST_'));
+  return { ...Object.fromEntries(found), ...variables };
+}
+
 /** Returns what shows that this process runs in production, if anything does. */
 export function signOfProduction(variables: Variables): string | undefined {
   const [variable, platform] = Object.entries(PLATFORMS).find(([one]) => variables[one]) ?? [];
@@ -105,23 +118,6 @@ export function isBuild(variables: Variables): boolean {
 export function isTest(variables: Variables): boolean {
   const isTestFile = /(\b|_)(test|spec)s?\b/.test(relative('.', process.argv[1] ?? '.'));
   return variables['NODE_ENV'] === 'test' || (!!variables['NODE_TEST_CONTEXT'] && isTestFile);
-}
-
-let temporaryRoot: string | undefined;
-
-/** Returns a new folder that is deleted at the exit, so that each test file begins empty. */
-function temporaryFolder(): string {
-  if (temporaryRoot === undefined) {
-    const root = (temporaryRoot = mkdtempSync(join(tmpdir(), 'holdfast-test-')));
-    process.once('exit', () => {
-      try {
-        rmSync(root, { recursive: true });
-      } catch {
-        // Windows keeps the files of a store that is still open.
-      }
-    });
-  }
-  return mkdtempSync(join(temporaryRoot, 'data-'));
 }
 
 /** The server that SvelteKit's adapter builds sets no NODE_ENV. */

@@ -14,20 +14,35 @@ export interface TestJobsOptions {
 }
 
 interface Timer {
-  readonly due: number;
+  due: number;
   readonly callback: () => void;
 }
 
 export class TestClock {
   /** In ms since 1970. */
-  date: number;
-  readonly patienceMs: number;
+  date = 0;
+  patienceMs = 0;
+  /** The sum of all steps of the date. */
+  #steppedMs = 0;
   readonly #timers = new Set<Timer>();
 
-  constructor({ now, patience }: TestJobsOptions) {
-    this.date = (now ?? new Date()).getTime?.();
-    if (!(this.date >= 0)) throw invalid('now must be a valid Date');
+  constructor(options: TestJobsOptions) {
+    this.set(options);
+  }
+
+  /** The time that has passed, which never goes back. */
+  get elapsedMs(): number {
+    return this.date - this.#steppedMs;
+  }
+
+  /** Steps the date. Timers keep the time that they have left. */
+  set({ now, patience }: TestJobsOptions): void {
+    const date = (now ?? new Date()).getTime?.();
+    if (!(date >= 0)) throw invalid('now must be a valid Date');
     this.patienceMs = durationOrZero(patience ?? '1s', 'patience');
+    for (const timer of this.#timers) timer.due += date - this.date;
+    this.#steppedMs += date - this.date;
+    this.date = date;
   }
 
   readonly setTimer = (delayMs: number, callback: () => void): (() => void) => {

@@ -34,6 +34,10 @@ export interface TestService extends HoldfastService {
   advance(by?: Duration): Promise<void>;
 }
 
+/** A test runner may load the package again, while the service stays. */
+const RESET: unique symbol = Symbol.for('holdfast.resetTestService');
+type Resettable = Service & { readonly [RESET]?: (options: TestJobsOptions) => TestService };
+
 /** With the usual TTL, each session would be renewed 17,000 times a day. */
 const SESSION_TTL_MS = 86_400_000;
 const ofClock = { now: true, patience: true } as const;
@@ -53,7 +57,8 @@ const NAMES = optionNames<TestServiceOptions>({
 export function testService(options?: TestServiceOptions): TestService;
 /**
  * Turns your program's own service into one for tests, with the handlers that it has declared. Call
- * it once, before that service starts.
+ * it before that service starts. Each later call, as in `beforeEach`, drops all data, jobs and
+ * locks, ends the watches, and sets the clock again.
  *
  * @example
  * import { node } from './holdfast.mjs';
@@ -65,20 +70,24 @@ export function testService(
   first: HoldfastService | TestServiceOptions = {},
   second: TestJobsOptions = {},
 ): TestService {
-  const own = 'moveTo' in Object(first) ? (first as Service) : undefined;
+  const own = 'moveTo' in Object(first) ? (first as Resettable) : undefined;
   const options = own === undefined ? (first as TestServiceOptions) : second;
   checkKnownOptions('testService', options, own === undefined ? NAMES : CLOCK_NAMES);
-  if (own !== undefined && (own.status().phase !== 'idle' || 'advance' in own)) {
-    const remedy = 'For an empty one, await its stop(), and import your module anew';
-    throw invalid(`testService: ${own.name} is in use: call this once, and first. ${remedy}`);
+  const phase = own?.status().phase ?? 'idle';
+  if (phase === 'stopping' || phase === 'stopped') {
+    const remedy = 'leave out its stop(), which a test does not need, or import your module anew';
+    throw invalid(`testService: ${own!.name} has stopped: ${remedy}`);
   }
+  if (own?.[RESET] !== undefined) return own[RESET](options);
+  if (phase !== 'idle')
+    throw invalid(`testService: ${own!.name} is in use: call this before its start or first call`);
   const ofService = own?.options ?? (options as TestServiceOptions);
   const host = new TestHost(new TestClock(options), ofService);
   return host.drive(own ?? new Service('test', ofService, host));
 }
 
 class TestHost implements ServiceHost {
-  readonly environment: ServiceHost['environment'];
+  readonly environment: ServiceHost['environment'] & { date(): number };
   readonly timers: ServiceHost['timers'];
   readonly log: NodeLogger;
   readonly #clock: TestClock;
@@ -86,7 +95,10 @@ class TestHost implements ServiceHost {
   /** The real time at which each running job or effect was first seen. */
   readonly #seenAtMs = new WeakMap<object, number>();
   readonly #effects = new Set<object>();
+  /** What a reset does to the node and its client, once they exist. */
+  readonly #onReset: (() => void)[] = [];
   #deferred = 0;
+  #term = 0;
 
   constructor(clock: TestClock, options: ServiceOptions) {
     const { machines = {}, limits = {} } = options;
@@ -94,14 +106,15 @@ class TestHost implements ServiceHost {
     this.#options = resolveOptions({ ...node, machines, limits });
     this.#clock = clock;
     this.log = new NodeLogger(options);
-    const now = (): number => clock.date;
+    const now = (): number => clock.elapsedMs;
+    const date = (): number => clock.date;
     const setTimer = (delayMs: number, callback: () => void): (() => void) => {
       if (delayMs <= 0) this.#defer(() => clock.nextTimer(clock.date)?.callback());
       return clock.setTimer(Math.max(0, Math.ceil(delayMs)), callback);
     };
     const awake = { onWake: () => () => undefined, stallSince: () => 0 };
     const warn = (text: string): void => this.log.write('warn', text);
-    this.environment = { now, date: now, setTimer, random: () => 0, warn, ...awake };
+    this.environment = { now, date, setTimer, random: () => 0, warn, ...awake };
     // An effect has a deadline for as long as its handler runs.
     const setDeadline: typeof setTimer = (delayMs, callback) => {
       const cancel = setTimer(delayMs, callback);
@@ -129,7 +142,10 @@ class TestHost implements ServiceHost {
       const environment = { ...this.environment, defer: this.#defer, log: this.log.write };
       const node = new DirectNode(registry, 'test', environment);
       const leading = new Leaderships(node.id);
-      leading.changed(1, { leftMs: Infinity, watch: () => undefined });
+      const lead = (): void =>
+        leading.changed(++this.#term, { leftMs: Infinity, watch: () => undefined });
+      lead();
+      this.#onReset.push(() => node.restartFrom(emptyRegistry(this.#options)), lead);
       hosts({
         leading,
         localMachines: { registry: () => registry.view },
@@ -145,6 +161,7 @@ class TestHost implements ServiceHost {
       const limits = { maxInFlight: Infinity, connectTimeoutMs: 1, silenceMs: 0 };
       const target = { endpoints: [node.id], open, followLeader: false };
       const link = new RetryingLink({ ...target, ...limits, environment });
+      link.onRestore = (listener) => this.#onReset.push(listener);
       return { link, open, leave: async () => node.service.close() };
     },
   });
@@ -168,7 +185,13 @@ class TestHost implements ServiceHost {
       clock.date = Math.max(clock.date, end);
     };
     const now = { get: () => new Date(clock.date) };
-    return Object.defineProperties(service, { now, advance: { value: advance } }) as never;
+    const reset = (options: TestJobsOptions): Service => {
+      clock.set(options);
+      for (const step of this.#onReset) step();
+      return service;
+    };
+    const added = { now, advance: { value: advance }, [RESET]: { value: reset } };
+    return Object.defineProperties(service, added) as never;
   }
 
   /** Waits until nothing is left to do at this date. A stuck handler gets its patience once. */

@@ -11,7 +11,7 @@ import type { ServedNode } from '../requests/handler-context.ts';
 import { runTreeWork } from './hash-tree-scheduler.ts';
 import { WallClock } from './wall-clock.ts';
 
-type Environment = RegistryServiceOptions['environment'];
+type Environment = RegistryServiceOptions['environment'] & { date(): number };
 type Done = (result: CallResult) => void;
 
 const unsupported = (): Promise<never> =>
@@ -19,7 +19,6 @@ const unsupported = (): Promise<never> =>
 
 export class DirectNode implements ServedNode {
   readonly id = 'test' as NodeId;
-  readonly clock: CallTiming = new CallTiming();
   readonly level: number = NEWEST_LEVEL;
   readonly service: RegistryService;
   readonly changeMembership: typeof unsupported = unsupported;
@@ -28,22 +27,41 @@ export class DirectNode implements ServedNode {
   readonly #registry: RegistryStateMachine;
   readonly #environment: Environment;
   readonly #origin: number;
+  readonly #timing = new CallTiming();
   #cancelTimer: (() => void) | undefined;
 
-  /** @param environment its `now` is the date */
   constructor(registry: RegistryStateMachine, clusterName: string, environment: Environment) {
     this.#registry = registry;
     this.#environment = environment;
     this.#origin = environment.now();
-    registry.levelRaised(NEWEST_LEVEL, { index: this.appliedIndex, term: 1, time: 0 });
-    const dates = new WallClock(() => environment.now(), registry);
-    dates.read(dates.write(0), 0);
-    registry.datedBy(dates);
     runTreeWork(registry, { setTimer: (_, work) => environment.setTimer(0, work) });
     const parts = { registry, clusterName, environment, maintain: unsupported };
     this.service = new RegistryService({ ...parts, node: this });
+    this.#begin();
+  }
+
+  /** Drops all data, and takes the present date, which may be an earlier one. */
+  restartFrom(unused: RegistryStateMachine): void {
+    this.#registry.restartFrom(unused);
+    this.appliedIndex = Math.max(this.appliedIndex, this.#registry.view.revision) + 1;
+    this.#begin();
+    this.#applyDue();
+  }
+
+  #begin(): void {
+    const [registry, time] = [this.#registry, this.#time];
+    registry.levelRaised(NEWEST_LEVEL, { index: this.appliedIndex, term: 1, time });
+    const dates = new WallClock(() => this.#environment.date(), registry);
+    dates.read(dates.write(time), time);
+    registry.datedBy(dates);
     for (const command of registry.leaderSide.opening()) this.#apply(command);
-    registry.leaderSide.elected(0);
+    registry.leaderSide.elected(time);
+  }
+
+  /** Always current, or the first request after a jump of the time would count as slow. */
+  get clock(): CallTiming {
+    this.#timing.read(this.#environment.now());
+    return this.#timing;
   }
 
   propose(command: Uint8Array, done: Done): void {
