@@ -198,6 +198,7 @@ const LONG = [
   'test/node/large-states.test.ts',
   'test/process/connection-floods.test.ts',
   'test/process/endings.test.ts',
+  'test/process/full-heap.test.ts',
   'test/process/large-ranges.test.ts',
   'test/process/machine-years.test.ts',
   'test/process/s3-storage.test.ts',

@@ -107,6 +107,13 @@ export const GOALS: readonly Goal[] = [
     ),
   ),
   atMost(
+    'start of a replica after 40,000 jobs, against a young cluster',
+    1.3,
+    1,
+    'x',
+    figureOf({ family: 'joining', contestant: 'memory' }, 'cpuRatio'),
+  ),
+  atMost(
     'no leader after SIGKILL, default settings, p50',
     450,
     300,

@@ -12,6 +12,7 @@ import type { Family } from './family.ts';
 import { idle, idleAged } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
 import { jobKeys, jobs } from './jobs.ts';
+import { joining } from './joining.ts';
 import { apply, keys, memory } from './keys.ts';
 import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
@@ -42,6 +43,7 @@ export const FAMILIES: readonly Family[] = [
   stateMachines,
   jobs,
   jobKeys,
+  joining,
   keys,
   recovery,
   backups,

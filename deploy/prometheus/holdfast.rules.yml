@@ -170,17 +170,18 @@ groups:
             `holdfast status` shows the reason: a slow or failing disk, or an operator has disabled campaigning on this
             node. Until the node is healthy, the cluster tolerates one fault fewer.
 
-      - alert: HoldfastStateNearLimit
-        expr: max by (job) (holdfast_state_bytes / holdfast_state_limit_bytes) > 0.8
-        for: 5m
+      - alert: HoldfastNearLimit
+        # A user's rate of writes only slows that user down, and nothing fills up.
+        expr: max by (job, limit) (holdfast_near_limits{limit!="writes"}) > 0
+        for: 1m
         labels:
           severity: warning
         annotations:
-          runbook: docs/operators/runbooks/alerts.md#holdfaststatenearlimit
-          summary: 'The state uses {{ $value | humanizePercentage }} of its memory limit'
+          runbook: docs/operators/runbooks/alerts.md#holdfastnearlimit
+          summary: 'A limit is nearly reached: {{ $labels.limit }}'
           description: >-
-            At 100%, writes are rejected with `state-full`, while reads and deletes still work. Delete keys or give them a
-            TTL, or restart the nodes one at a time with more memory.
+            At 100%, calls are rejected. `holdfast status` shows the use and its owner when run with an operator's
+            credentials.
 
       - alert: HoldfastStateFull
         expr: max by (job) (holdfast_state_bytes / holdfast_state_limit_bytes) >= 1
@@ -192,18 +193,6 @@ groups:
           description: >-
             Reads, deletes and unlocks still work. Delete keys, or restart the nodes one at a time with more memory.
 
-      - alert: HoldfastSessionsNearLimit
-        expr: max by (job) (holdfast_sessions / holdfast_sessions_limit) > 0.8
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          runbook: docs/operators/runbooks/alerts.md#holdfastsessionsnearlimit
-          summary: 'Open sessions have reached {{ $value | humanizePercentage }} of the limit'
-          description: >-
-            At 100%, no client can acquire a lock. A common cause is a program that opens sessions and never closes them:
-            the live page and `holdfast session list` identify it.
-
       - alert: HoldfastSessionsRefused
         expr: increase(holdfast_limit_refusals_total{limit="maxSessions"}[5m]) > 0
         labels:
@@ -214,18 +203,6 @@ groups:
           description: >-
             Find the client with the most sessions with `holdfast session list`, and close its sessions with
             `holdfast session close --client NAME`.
-
-      - alert: HoldfastQuotaNearLimit
-        expr: max by (job, limit) (holdfast_near_limits{limit=~"keys|bytes|sessions"}) > 0
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          runbook: docs/operators/runbooks/alerts.md#holdfastquotanearlimit
-          summary: '{{ $value }} quotas or users have reached 90% of their limit on {{ $labels.limit }}'
-          description: >-
-            `holdfast status` lists them when run with an operator's credentials. At 100%, their writes or new sessions are
-            rejected.
 
       - alert: HoldfastQuotaRefusals
         expr: >-
@@ -285,18 +262,6 @@ groups:
           summary: 'A job of queue {{ or $labels.queue "(name hidden)" }} has been due for {{ $value | humanizeDuration }}'
           description: >-
             The queue has no worker, or its workers are too slow. `holdfast jobs` shows the workers and the backlog.
-
-      - alert: HoldfastQueueNearLimit
-        expr: max by (job) (holdfast_near_limits{limit="queue"}) > 0
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          runbook: docs/operators/runbooks/alerts.md#holdfastqueuenearlimit
-          summary: '{{ $value }} queues have used 80% of their memory'
-          description: >-
-            At 100%, new jobs are rejected. `holdfast status` names the queues, and `holdfast jobs` shows whether waiting jobs
-            or dead letters fill them.
 
       - alert: HoldfastJobOverdue
         expr: min by (job, queue) (holdfast_jobs_overdue) > 0

@@ -136,6 +136,8 @@ const FEATURES = {
   openingCommands: 6,
   /** The close of a session can depend on a lock, and so prove that it has lasted. */
   conditionalClose: 6,
+  /** Locks have a reserve in a full state. */
+  lockReserve: 6,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

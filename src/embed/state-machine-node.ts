@@ -38,6 +38,7 @@ import {
   type ResolvedOptions,
   type ServerOptions,
 } from '../server/lifecycle/server-options.ts';
+import { nodeBudgets } from '../server/lifecycle/state-budget.ts';
 import { StartLog } from '../server/lifecycle/start-log.ts';
 import { checkNotAborted, startError } from '../server/lifecycle/start-error.ts';
 import { resolvePort } from '../server/lifecycle/start-server.ts';
@@ -269,6 +270,7 @@ function assemble(
     stateMachine: guardedMachine(stateMachine),
     environment,
     settings,
+    logBudget: nodeBudgets(options).logBudget,
     skipEntries: resolved.skipEntries,
     ...hooks,
   });

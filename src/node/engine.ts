@@ -140,6 +140,7 @@ export class Engine {
       }),
     );
     this.proposals = this.#part(new Proposals(runtime, raft, stamp, unavailable));
+    this.#part({ tick: () => peers.heap.check(raft.role === 'leader', !!this.applier.restored) });
     this.capacity = this.#part(this.#createCapacity());
     this.delay = new CommitDelay(runtime, () => this.health.averageWriteMs);
     this.reads = this.#part(new Reads(runtime, raft, unavailable));
@@ -249,6 +250,7 @@ export class Engine {
     return new SnapshotSaver(runtime, raft, options.store, options.stateMachine, {
       applied: () => this.#position(),
       isReplaying: () => this.catchUp.isReplaying,
+      logBudget: options.logBudget,
       costs: new RestartCosts(this.applier),
       isAllowedAt: (entry) => this.skipSnapshot.allows(entry),
     });

@@ -2,6 +2,7 @@ export * from './runtime/contract.ts';
 export type { CommandEvent } from './runtime/command-events.ts';
 export { pollForLeader } from './calls/poll-for-leader.ts';
 export { defaultSettings, NODE_SETTING_TABLE, type NodeSettings } from './runtime/settings.ts';
+export type { LogBudget } from './runtime/settings.ts';
 export { restoreFrom } from './disk/restore.ts';
 export { replayStore, type ReplayedLog } from './apply/replay.ts';
 export { SKIP_TOKEN } from './apply/skip-token.ts';

@@ -25,8 +25,8 @@ export function nodeMetrics(
 ): readonly Metric[] {
   // Replicas have new ids at each deploy, so the series of former members must not pile up.
   const members = Object.keys(status.membership?.members ?? {});
-  const { sentBytes, receivedBytes, roundTrips } = instruments;
-  for (const ofPeers of [sentBytes, receivedBytes, roundTrips]) ofPeers.retain(members);
+  const { sentBytes, receivedBytes, roundTrips, dropped } = instruments;
+  for (const ofPeers of [sentBytes, receivedBytes, roundTrips, dropped]) ofPeers.retain(members);
   const counted = instruments.metrics.map(({ name, help, type, samples }) => {
     return { name, help, type, samples };
   });

@@ -275,6 +275,7 @@ class HoldfastNode implements RaftNode {
     const { membership, leader, role } = raft;
     const isMember = memberOf(membership, id)?.storeId === storeId;
     const state = engine.capacity.status();
+    const { fullHeap } = engine.peers.heap;
     const snapshotFailure = engine.saver.failure;
     const machine = engine.level.machineStatus();
     const machines = engine.machines.status();
@@ -289,6 +290,7 @@ class HoldfastNode implements RaftNode {
     const isCurrent = takesPart && warning === undefined && catchUp === undefined;
     return {
       id,
+      ...(fullHeap && { fullHeap }),
       ...(missing === undefined ? {} : { missing }),
       ...(role === 'leader' ? { presentVoters: engine.missingMembers.presentVoters } : {}),
       ...(fault?.code === 'removed-node' ? { removed: true } : {}),

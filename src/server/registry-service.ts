@@ -29,7 +29,6 @@ import { WebLogins } from './auth/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
 import { MemberConnections } from './connections/member-connections.ts';
 import { isMember, openPortWarning, checkOwnMember } from './connections/member-rules.ts';
-import { limitTexts, nearLimits } from './monitoring/near-limits.ts';
 import { nearLimitsMetric, visibleLimits } from './monitoring/near-limits.ts';
 import { PacedWrites } from './connections/paced-writes.ts';
 import type { MachineActivity } from './monitoring/machine-activity.ts';
@@ -339,7 +338,7 @@ export class RegistryService {
     });
     const { activity, audit, registry, environment } = this.#options;
     const ofMachines = activity?.metrics(registry.view.machineSizes) ?? [];
-    const near = nearLimitsMetric(nearLimits(registry.view, this.#shares));
+    const near = nearLimitsMetric(this.#options, this.#shares);
     const own = [...served, near, this.#rejections.metric, ...(audit?.metrics ?? [])];
     return [...own, ...ofMachines, ...jobMetrics(registry.view, environment.date?.())];
   }
@@ -433,7 +432,7 @@ export class RegistryService {
     const date = this.#options.environment.date?.();
     const around = { revision, clusterName, certificate, machines, unhandled, date };
     const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
-    const near = isAuthorized ? limitTexts(visibleLimits(view, this.#shares, login)) : [];
+    const near = isAuthorized ? visibleLimits(this.#options, this.#shares, login) : [];
     return {
       ...reportOf({ ...node.status(), ...(replica && { replica: replica() }) }, around),
       ...backupsOf(this.#options.backups?.(), isAuthorized ? view : undefined, login),

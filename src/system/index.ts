@@ -4,7 +4,7 @@ export { Alarms, alarms, MAX_TIMER_MS } from './alarms.ts';
 export { abortDetached, bindContext, callGuarded, publishGuarded, unawaited } from './callbacks.ts';
 export { type ClockSources, MachineClock, machineClock } from './machine-clock.ts';
 export { elapsedMs, readClocks, type ClockReading } from './clock-reading.ts';
-export { processMemory, usedHeapBytes, type ProcessMemory } from './process-memory.ts';
+export { liveHeap, processMemory, usedHeapBytes, type ProcessMemory } from './process-memory.ts';
 export { recoveryNote } from './recovery-note.ts';
 export {
   clearTimeout,

@@ -1,6 +1,7 @@
 /** How much memory this process has. */
 import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
+import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
 import { MIB } from '../base/index.ts';
 
@@ -27,6 +28,26 @@ export function processMemory(): ProcessMemory {
 /** Returns the bytes in use on V8's heap, including garbage that is not collected yet. */
 export function usedHeapBytes(): number {
   return getHeapStatistics().used_heap_size;
+}
+
+let collections: PerformanceObserver | undefined;
+let live: { readonly usedBytes: number; readonly limitBytes: number } | undefined;
+
+/** Returns the old space after the last full garbage collection since the first call. */
+export function liveHeap(): typeof live {
+  if (collections !== undefined) return live;
+  collections = new PerformanceObserver((list) => {
+    if (!list.getEntries().some(isFullCollection)) return;
+    const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith('new_'));
+    const usedBytes = old.reduce((sum, space) => sum + space.space_used_size, 0);
+    live = { usedBytes, limitBytes: Math.floor(oldSpaceBytes()) };
+  });
+  collections.observe({ entryTypes: ['gc'] });
+  return undefined;
+}
+
+function isFullCollection({ detail }: PerformanceEntry & { detail?: unknown }): boolean {
+  return (detail as { kind: number }).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
 
 /**

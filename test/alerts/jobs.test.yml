@@ -54,7 +54,7 @@ tests:
                 The queue has no worker, or its workers are too slow. `holdfast jobs` shows the
                 workers and the backlog.
 
-  - name: HoldfastQueueNearLimit, and no alert about quotas
+  - name: HoldfastNearLimit for queues
     interval: 15s
     input_series:
       - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="queue"}'
@@ -67,21 +67,21 @@ tests:
         exp_samples: []
       - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 7m
-        exp_samples: [{ labels: '{alertname="HoldfastQueueNearLimit"}', value: 1 }]
+        exp_samples: [{ labels: '{alertname="HoldfastNearLimit"}', value: 1 }]
       - expr: 'sum by (alertname) (ALERTS{alertstate="firing"})'
         eval_time: 12m
         exp_samples: []
     alert_rule_test:
       - eval_time: 7m
-        alertname: HoldfastQueueNearLimit
+        alertname: HoldfastNearLimit
         exp_alerts:
-          - exp_labels: { job: holdfast, severity: warning }
+          - exp_labels: { job: holdfast, limit: queue, severity: warning }
             exp_annotations:
-              runbook: docs/operators/runbooks/alerts.md#holdfastqueuenearlimit
-              summary: 2 queues have used 80% of their memory
+              runbook: docs/operators/runbooks/alerts.md#holdfastnearlimit
+              summary: 'A limit is nearly reached: queue'
               description: >-
-                At 100%, new jobs are rejected. `holdfast status` names the queues, and `holdfast
-                jobs` shows whether waiting jobs or dead letters fill them.
+                At 100%, calls are rejected. `holdfast status` shows the use and its owner when run
+                with an operator's credentials.
 
   - name: HoldfastJobOverdue, and not for a node that only lags
     interval: 15s

@@ -163,19 +163,25 @@ tests:
         eval_time: 3m
         exp_samples: [{ labels: '{alertname="HoldfastUnhealthy",instance="sick"}', value: 1 }]
 
-  - name: HoldfastStateNearLimit, once for each cluster
+  - name: HoldfastNearLimit, once for each limit
     interval: 15s
     input_series:
-      - { series: 'holdfast_state_bytes{job="holdfast",instance="a"}', values: '850x40' }
-      - { series: 'holdfast_state_limit_bytes{job="holdfast",instance="a"}', values: '1000x40' }
-      - { series: 'holdfast_state_bytes{job="holdfast",instance="b"}', values: '850x40' }
-      - { series: 'holdfast_state_limit_bytes{job="holdfast",instance="b"}', values: '1000x40' }
-      - { series: 'holdfast_state_bytes{job="holdfast-2",instance="a"}', values: '750x40' }
-      - { series: 'holdfast_state_limit_bytes{job="holdfast-2",instance="a"}', values: '1000x40' }
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="state"}'
+        values: '1x20'
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="heap"}'
+        values: '1x20'
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="maxSessions"}'
+        values: '1x20'
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="maxClients"}'
+        values: '1x20'
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="maxMachineBytes"}'
+        values: '1x20'
+      - series: 'holdfast_near_limits{job="holdfast",instance="a",limit="watches"}'
+        values: '1x20'
     promql_expr_test:
       - expr: *firing
-        eval_time: 6m
-        exp_samples: [{ labels: '{alertname="HoldfastStateNearLimit"}', value: 1 }]
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="HoldfastNearLimit"}', value: 6 }]
 
   - name: HoldfastStateFull at once, beside the warning
     interval: 15s
@@ -186,16 +192,6 @@ tests:
       - expr: *firing
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="HoldfastStateFull"}', value: 1 }]
-
-  - name: HoldfastSessionsNearLimit
-    interval: 15s
-    input_series:
-      - { series: 'holdfast_sessions{job="holdfast",instance="a"}', values: '70 90x20' }
-      - { series: 'holdfast_sessions_limit{job="holdfast",instance="a"}', values: '100x21' }
-    promql_expr_test:
-      - expr: *firing
-        eval_time: 2m
-        exp_samples: [{ labels: '{alertname="HoldfastSessionsNearLimit"}', value: 1 }]
 
   - name: HoldfastSessionsRefused, but not for values that are too long
     interval: 15s
@@ -214,7 +210,7 @@ tests:
         eval_time: 4m
         exp_samples: [{ labels: '{alertname="HoldfastSessionsRefused",instance="a"}', value: 1 }]
 
-  - name: HoldfastQuotaNearLimit, once for all nodes, and not for the rate of writes
+  - name: HoldfastNearLimit, once for all nodes, and not for the rate of writes
     interval: 15s
     input_series:
       - {
@@ -233,7 +229,7 @@ tests:
       - { expr: *firing, eval_time: 2m, exp_samples: [] }
       - expr: *firing
         eval_time: 5m
-        exp_samples: [{ labels: '{alertname="HoldfastQuotaNearLimit"}', value: 1 }]
+        exp_samples: [{ labels: '{alertname="HoldfastNearLimit"}', value: 1 }]
 
   - name: HoldfastQuotaRefusals
     interval: 15s

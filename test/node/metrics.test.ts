@@ -141,3 +141,16 @@ test('[METRIC-4] messages without effect are counted by reason', async () => {
   assert.ok(valueOf(leader.node, 'messages_received_total', 'voteResponse')! > 0);
   assert.ok(valueOf(leader.node, 'messages_sent_total', 'appendRequest')! > 0);
 });
+
+test('[METRIC-920] no metric names a member that has left', async () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const { node } = await cluster.startAll();
+  const { id } = cluster.follower();
+  await cluster.crash(id);
+  await cluster.world.run(1_000);
+  assert.ok(valueOf(node, 'messages_dropped_total', id)! > 0);
+  const removed = node.changeMembership({ type: 'remove', id });
+  await cluster.world.run(1_000);
+  await removed;
+  assert.doesNotMatch(JSON.stringify(node.metrics()), new RegExp(`"peer":"${id}"`));
+});

@@ -116,5 +116,10 @@ test('[SRV-84] quotas and users near their limits are counted, and named to some
     ['writes', 0],
     ['watches', 0],
     ['queue', 0],
+    ['state', 0],
+    ['heap', 0],
+    ['maxSessions', 0],
+    ['maxClients', 0],
+    ['maxMachineBytes', 0],
   ]);
 });

@@ -15,6 +15,7 @@ import { bootstrapTerms } from '../bootstrap/shared-settings.ts';
 import { promiseOf } from '../runtime/raft-options.ts';
 import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { bootstrapIndex, type Seed } from '../bootstrap/seed.ts';
+import { HeapGuard } from './heap-guard.ts';
 
 export interface IdentityHooks {
   /** Returns the current membership; undefined before this node knows its cluster. */
@@ -51,6 +52,7 @@ export class OwnIdentity {
   readonly seed: Seed | undefined;
   readonly bootstrapTerms: string;
   readonly configuration: string;
+  readonly heap: HeapGuard;
   readonly #options: NodeOptions;
   readonly #hooks: IdentityHooks;
   #release: ReleaseIdentity;
@@ -61,6 +63,7 @@ export class OwnIdentity {
     this.#options = options;
     this.storeId = storeId;
     this.#hooks = hooks;
+    this.heap = new HeapGuard(options);
     this.seed = seed;
     this.#startId = options.environment.newId();
     this.#startedAt = options.environment.now();
@@ -114,7 +117,7 @@ export class OwnIdentity {
       founding: this.#hooks.bootstrap(),
       release: this.release,
       start: this.#startFor(listener),
-      stateBudget: this.#options.stateBudget,
+      stateBudget: this.heap.budget,
       skips: this.skips,
     };
   }

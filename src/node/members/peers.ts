@@ -66,6 +66,10 @@ export class Peers {
     return this.#self.clusterId;
   }
 
+  get heap(): OwnIdentity['heap'] {
+    return this.#self.heap;
+  }
+
   get release(): ReleaseIdentity {
     return this.#self.release;
   }
@@ -129,8 +133,8 @@ export class Peers {
 
   /** The memory budget for the state of each member that has announced one, this node included. */
   *stateBudgets(): Generator<{ readonly id: NodeId; readonly budget: StateBudget }> {
-    const { id: own, stateBudget } = this.#options;
-    if (stateBudget !== undefined) yield { id: own, budget: stateBudget };
+    const own = this.heap.budget;
+    if (own !== undefined) yield { id: this.#options.id, budget: own };
     const membership = this.#membership();
     for (const [id, budget] of this.#budgets) {
       if (membership !== undefined && isMember(membership, id)) yield { id, budget };

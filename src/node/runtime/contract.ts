@@ -13,7 +13,7 @@ import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
 import type { CallTiming } from './call-timing.ts';
-import type { NodeSettings } from './settings.ts';
+import type { LogBudget, NodeSettings } from './settings.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export type { LogLevel };
@@ -48,6 +48,8 @@ export interface Environment {
    * time left. For simulations, whose clock does not advance within an iteration. Absent: never.
    */
   endsTurn?(): boolean;
+  /** Returns the heap after the last full garbage collection: a new object for each. */
+  liveHeap?(): HeapUse | undefined;
   /** Returns a uniform random number in [0, 1). */
   random(): number;
   /** A new unguessable id, such as a store id. */
@@ -127,6 +129,8 @@ export interface NodeOptions {
   readonly settings: NodeSettings;
   /** The memory that this node has for the state; absent: it does not limit the state. */
   readonly stateBudget?: StateBudget | undefined;
+  /** Absent: only the settings decide how much log is kept. */
+  readonly logBudget?: LogBudget | undefined;
   /** Makes the leader adjust the membership to the running replicas, aiming at `voters` voters. */
   readonly autopilot?: { readonly voters: number; readonly isEphemeral?: boolean } | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
@@ -269,6 +273,9 @@ export interface CompareOptions extends CallOptions {
   readonly onlyEntries?: boolean;
 }
 
+/** The live objects in the JavaScript heap of a node, and the limit of that heap. */
+export type HeapUse = Pick<StateCapacityStatus, 'usedBytes' | 'limitBytes'>;
+
 /** How much memory the replicated state takes, and how much it may take. */
 export interface StateCapacityStatus {
   readonly usedBytes: number;
@@ -341,6 +348,8 @@ export interface NodeStatus {
   readonly level?: LevelStatus;
   /** The memory that the state uses, and its limit. Absent when nothing limits the state. */
   readonly state?: StateCapacityStatus;
+  /** The use of the heap, the program's objects included. Absent unless it is nearly full. */
+  readonly fullHeap?: Pick<StateCapacityStatus, 'usedBytes' | 'limitBytes'>;
   /** The state machine's active version. Absent while no member supports a version above 1. */
   readonly machine?: MachineVersionStatus;
   /** The hosted state machines and their versions. Absent while no member hosts any. */

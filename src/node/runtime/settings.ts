@@ -64,9 +64,13 @@ export interface NodeSettings {
   readonly snapshotEveryEntries: number;
   /**
    * The size of the log entries between two snapshots, if reached before `snapshotEveryEntries`.
+   * If neither is given, a log of 4 MiB is enough, once it is eight times as large as the state.
    */
   readonly snapshotEveryBytes: number;
-  /** The number of entries before a snapshot that compaction keeps, for followers that lag. */
+  /**
+   * The number of entries before a snapshot that compaction keeps, for followers that lag. If it is
+   * not given, they also take no more than the snapshot does, or 4 MiB.
+   */
   readonly trailingEntries: number;
   /** The size of the snapshot chunk that one message carries. */
   readonly snapshotChunkBytes: number;
@@ -83,7 +87,7 @@ export interface NodeSettings {
   /**
    * The memory that this node has for the replicated state. With `Infinity` it follows from the
    * heap limit of Node.js and the memory of the machine or container. The smallest value of all
-   * members applies.
+   * members applies. With `Infinity`, a nearly full heap and a store in memory lower it.
    */
   readonly maxStateBytes?: number;
   /**
@@ -95,6 +99,16 @@ export interface NodeSettings {
   readonly requestTimeoutMs: number;
   /** The node checks the invariants of Raft after every step. This is slow, and meant for tests. */
   readonly checkInvariants: boolean;
+}
+
+/** Bounds the log by the size of the state. `Infinity` leaves that part to the settings. */
+export interface LogBudget {
+  /** The log between two snapshots of the smallest state. */
+  readonly minBytes: number;
+  /** The log that stays before a snapshot of the smallest state. */
+  readonly minTrailingBytes: number;
+  /** The most log between two snapshots, unless the state is larger, and before one. */
+  readonly maxBytes: number;
 }
 
 /** The compiler requires exactly one entry for each member of `NodeSettings`. */

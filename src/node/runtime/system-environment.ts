@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import {
   clearTimeout,
   dateNow,
+  liveHeap,
   machineClock,
   checkRealTimers,
   setImmediate,
@@ -36,6 +37,7 @@ export function systemEnvironment(
     // `setImmediate` runs after the event loop's poll phase, so all sockets with data have been
     // read by then.
     defer: (callback) => void scope.runInAsyncScope(() => setImmediate(callback)),
+    liveHeap,
     random: () => Math.random(),
     newId: () => randomBytes(ID_BYTES).toString('hex'),
     get logsDebug(): boolean {

@@ -14,6 +14,7 @@ export function timedEnvironment(environment: Environment, clock: CallTiming): E
     ...(environment.endsTurn === undefined
       ? {}
       : { endsTurn: () => environment.endsTurn?.() === true }),
+    liveHeap: () => environment.liveHeap?.(),
     random: () => environment.random(),
     newId: () => environment.newId(),
     get logsDebug(): boolean {

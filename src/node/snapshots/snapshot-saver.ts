@@ -6,6 +6,8 @@ import type { Entry, LogIndex, Raft, SnapshotMeta } from '../../raft/index.ts';
 import type { SnapshotFailure } from '../runtime/contract.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import type { LogBudget } from '../runtime/settings.ts';
+import { LogRetention } from './log-retention.ts';
 import { takeSnapshot, MAX_CHUNK_BYTES } from './snapshot-stream.ts';
 import type { SnapshotThrottle, SnapshotStream } from './snapshot-stream.ts';
 import { isLarge, SnapshotSchedule } from './snapshot-schedule.ts';
@@ -43,6 +45,7 @@ interface SaverHooks {
   readonly applied: () => AppliedPosition;
   /** Whether the node is still replaying the log that its store had at the start. */
   readonly isReplaying: () => boolean;
+  readonly logBudget: LogBudget | undefined;
   readonly costs: RestartCosts;
   /** Whether a snapshot may be taken at this entry; otherwise it waits for a later one. */
   readonly isAllowedAt: (entry: Pick<SnapshotMeta, 'index' | 'term'>) => boolean;
@@ -83,6 +86,7 @@ export class SnapshotSaver {
   readonly #hooks: SaverHooks;
   readonly #costs: RestartCosts;
   readonly #schedule: SnapshotSchedule;
+  readonly #retention: LogRetention | undefined;
   readonly #permissions: UnsavedPermissions;
   #phase: SaverPhase<Save> = { type: 'idle' };
   /**
@@ -118,7 +122,11 @@ export class SnapshotSaver {
     this.#hooks = hooks;
     this.#costs = hooks.costs;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
+    // A state of unknown size may be large.
+    const logBudget = this.#stateBytes(-1) < 0 ? undefined : hooks.logBudget;
+    this.#retention = logBudget && new LogRetention(logBudget);
     this.#schedule = new SnapshotSchedule(snapshotEveryEntries, snapshotEveryBytes, {
+      logBudget,
       shareOf: (index) => this.#staggerAt(index),
       payback: (bytes) => this.#payback(bytes),
     });
@@ -179,6 +187,7 @@ export class SnapshotSaver {
     const bytes = this.#stateBytes();
     this.#bytes = bytes;
     this.#costs.applied(entry);
+    this.#retention?.applied(entry);
     this.#saveDrop();
     const commands = entry.type === 'command' ? this.#runtime.countJoined?.(entry.data) : 1;
     if (this.#schedule.passed(entry, bytes, commands)) this.#overdueCount += 1;
@@ -214,10 +223,10 @@ export class SnapshotSaver {
     this.saveNow().catch(() => undefined);
   }
 
-  /** Returns `snapshotBytes`, or 0 if it throws. The size only affects when snapshots are taken. */
-  #stateBytes(): number {
+  /** Returns `snapshotBytes`, if there is one. The size only affects when snapshots are taken. */
+  #stateBytes(unknown = 0): number {
     try {
-      return this.#stateMachine.snapshotBytes ?? 0;
+      return this.#stateMachine.snapshotBytes ?? unknown;
     } catch (error) {
       if (!this.#hasLoggedSizeError) {
         const text = `snapshotBytes of the state machine threw: ${messageOf(error)}`;
@@ -225,7 +234,7 @@ export class SnapshotSaver {
         this.#runtime.environment.log('warn', `${text}. ${effect}: correct that getter`);
       }
       this.#hasLoggedSizeError = true;
-      return 0;
+      return unknown;
     }
   }
 
@@ -253,6 +262,13 @@ export class SnapshotSaver {
   get canRefresh(): boolean {
     const isWanted = this.hasMachines || this.#drops > 0;
     return isWanted && this.#blocker('repair', this.#hooks.applied()) === undefined;
+  }
+
+  /** Whether a follower should get a newer snapshot than that at `index`, with less log after it. */
+  prefersNewerThan(index: LogIndex): boolean {
+    if (this.#retention === undefined) return this.canRefresh;
+    const pays = index < this.#raft.snapshotIndex || this.#retention.outweighs(this.#bytes ?? 0);
+    return pays ? this.#blocker('repair', this.#hooks.applied()) === undefined : this.canRefresh;
   }
 
   /** Begins a snapshot, unless one is under way. A failure is logged. */
@@ -314,6 +330,7 @@ export class SnapshotSaver {
   restored(): void {
     this.#costs.restored(this.#stateBytes());
     this.#schedule.restart();
+    this.#retention?.restored();
     this.#overdueCount = 0;
     this.#bytes = undefined;
     this.#dropped.saved = this.#drops;
@@ -395,8 +412,9 @@ export class SnapshotSaver {
     // Do not record this snapshot if a newer one was received while it was being written.
     if (this.#raft.snapshotIndex < meta.index) {
       this.#raft.snapshotSaved(meta);
-      const through = (meta.index - this.#runtime.settings.trailingEntries) as LogIndex;
-      if (through >= this.#raft.firstIndex) this.#raft.compact(through);
+      const byCount = meta.index - this.#runtime.settings.trailingEntries;
+      const through = this.#retention?.saved(meta.index, this.#bytes ?? 0, byCount) ?? byCount;
+      if (through >= this.#raft.firstIndex) this.#raft.compact(through as LogIndex);
     }
     for (const { resolve } of requests) resolve(meta.index);
     this.serveRequests();

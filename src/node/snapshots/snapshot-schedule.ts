@@ -1,5 +1,6 @@
 /** Decides at which log indexes snapshots are taken: the snapshot points. */
 import type { Entry, LogIndex } from '../../raft/index.ts';
+import type { LogBudget } from '../runtime/settings.ts';
 
 /**
  * The bytes counted for each entry in addition to its data, so that many empty entries count, too.
@@ -45,6 +46,7 @@ const QUIET_PART = 1 / 64;
 const QUIET_MS = 2 * 60 * 1000;
 
 interface ScheduleHooks {
+  readonly logBudget?: LogBudget | undefined;
   /** Returns the fraction of members whose ids come before this node's, at a log index. */
   readonly shareOf: (index: LogIndex) => number;
   /**
@@ -100,7 +102,7 @@ export class SnapshotSchedule {
   passed(entry: Entry, stateBytes: number, commands = 1): boolean {
     this.#entries += 1;
     this.#commands += commands;
-    this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
+    this.#bytes += bytesOf(entry);
     if (isLarge(stateBytes)) this.#firstBytes ??= stateBytes;
     const isPoint = this.#hasCovered(1, stateBytes) || this.#isOwnSlot(entry.index, stateBytes);
     if (isPoint) this.restart();
@@ -141,8 +143,9 @@ export class SnapshotSchedule {
 
   /** Whether the log has covered this fraction of the distance between two scheduled snapshots. */
   #hasCovered(part: number, stateBytes: number): boolean {
-    const isFar =
-      this.#commands >= part * this.#everyEntries || this.#bytes >= part * this.#everyBytes;
+    const minBytes = this.#hooks.logBudget?.minBytes ?? Infinity;
+    const everyBytes = Math.min(this.#everyBytes, Math.max(minBytes, this.#logFor(stateBytes)));
+    const isFar = this.#commands >= part * this.#everyEntries || this.#bytes >= part * everyBytes;
     if (!isFar || stateBytes <= SMALL_STATE_BYTES) return isFar;
     // Subtract the growth of the state, as during an import: a snapshot would take as much disk
     // space as that part of the log frees.
@@ -173,7 +176,8 @@ export class SnapshotSchedule {
 
   /** The bytes of log after which a state of this size is worth writing. */
   #logFor(stateBytes: number): number {
-    const max = Math.max(stateBytes, MAX_INTERVALS * this.#everyBytes);
+    const maxBytes = this.#hooks.logBudget?.maxBytes ?? Infinity;
+    const max = Math.max(stateBytes, Math.min(maxBytes, MAX_INTERVALS * this.#everyBytes));
     return Math.min(LOG_PER_STATE * stateBytes, max);
   }
 
@@ -190,6 +194,10 @@ export class SnapshotSchedule {
     this.#quiet = undefined;
     this.#isOverdue = false;
   }
+}
+
+export function bytesOf(entry: Entry): number {
+  return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
 
 /** Whether a state of this size is large: each member then saves it at different log indexes. */

@@ -4,7 +4,8 @@
  *
  * - A leader whose state is suspect asks the voters to take over, and leads until one offers to. A
  *   suspect node never offers, so leadership does not return to it this way.
- * - A follower that needs a snapshot, such as an empty one, gets one that is saved for it.
+ * - A follower that needs a snapshot, such as an empty one, gets one that is saved for it. Without
+ *   hosted machines it does so only if that is cheaper than the log.
  * - A follower that has diverged asks for a snapshot. It acknowledges entries meanwhile, but holds
  *   its commit index, so that the snapshot is ahead of it. It pauses before it asks again.
  * - Such a follower may run other rules. So a leader that hands over to it sends it the last state
@@ -109,8 +110,8 @@ export class StateRepair {
     const isNew = divergedAt > Math.max(raft.inheritedIndex, this.#restoredIndex);
     if (isNew && raft.termAt(divergedAt as LogIndex) === raft.term) this.#following.differs = true;
     const [isLeader, holdsCommit] = [raft.role === 'leader', now < this.#holdUntil];
-    const sendsSnapshotFirst = isLeader && saver.canRefresh;
-    const holdsLeadership = this.#awaitsSuccessor(now) && sendsSnapshotFirst;
+    const sendsSnapshotFirst = isLeader && saver.prefersNewerThan(raft.snapshotIndex);
+    const holdsLeadership = this.#awaitsSuccessor(now) && isLeader && saver.canRefresh;
     raft.preferSnapshots({ sendsSnapshotFirst, holdsCommit, holdsLeadership });
     if (isLeader && this.#machine.isSuspect === true) {
       if (now < this.#askAt) return;
@@ -175,8 +176,9 @@ export class StateRepair {
     const index = this.#freshFrom.get(request.to) ?? applier.index;
     this.#freshFrom.set(request.to, index);
     const isStale = request.offset === 0 && request.snapshot.index < index;
-    if (!isStale || !saver.canRefresh) return snapshotSender.wanted(request);
-    if (raft.snapshotIndex < index) saver.refresh();
+    if (!isStale || !saver.prefersNewerThan(request.snapshot.index))
+      return snapshotSender.wanted(request);
+    if (raft.snapshotIndex < index && saver.prefersNewerThan(raft.snapshotIndex)) saver.refresh();
     raft.snapshotChunkSent(request, 'failed');
   }
 

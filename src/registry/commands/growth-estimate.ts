@@ -18,6 +18,9 @@ const SESSION_BYTES = 1200;
  */
 const SESSION_RESERVE = 0.02;
 const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
+/** The same for the holders and waiters of locks. */
+const LOCK_RESERVE = 0.1;
+const RESERVED_LOCK_BYTES = 2 * LOCK_BYTES;
 
 /** Returns a rejection if the command may take the state beyond its limit. */
 export function checkMemoryGrowth(
@@ -27,23 +30,28 @@ export function checkMemoryGrowth(
   const growth = growthOf(state, command);
   if (growth === 0 || growth <= state.budget.freeBytes(shareFor(command))) return undefined;
   const { heapBytes, totalBytes } = state.budget.limit!;
-  if (fitsSessionReserve(state, command, Math.min(heapBytes, totalBytes))) return undefined;
+  if (fitsReserve(state, command, Math.min(heapBytes, totalBytes))) return undefined;
   return state.budget.rejection('more');
 }
 
 /**
- * Whether the command opens a session that fits in `SESSION_RESERVE`. Such a session is admitted
- * even when the state is far over its limit, as when it grew before level 4: clients need a session
- * to delete data.
+ * Whether the command fits in the reserve of sessions or of locks. It is then admitted even when
+ * the state is far over its limit, as when it grew before level 4: clients need a session to delete
+ * data, and services depend on their locks.
  */
-export function fitsSessionReserve(
+export function fitsReserve(
   state: RegistryState,
   command: RegistryCommand,
-  limitBytes: number,
+  limit: number,
 ): boolean {
-  if (command.type !== 'openSession') return false;
-  if (growthOf(state, command) > RESERVED_SESSION_BYTES) return false;
-  return (state.store.sessions.size + 1) * RESERVED_SESSION_BYTES <= SESSION_RESERVE * limitBytes;
+  const { sessions, locks } = state.store;
+  const fits = (count: number, eachBytes: number, share: number): boolean =>
+    growthOf(state, command) <= eachBytes && (count + 1) * eachBytes <= share * limit;
+  if (command.type === 'lock' && supports(state.level, 'lockReserve'))
+    return fits(locks.entryCount, RESERVED_LOCK_BYTES, LOCK_RESERVE);
+  return (
+    command.type === 'openSession' && fits(sessions.size, RESERVED_SESSION_BYTES, SESSION_RESERVE)
+  );
 }
 
 /** The share of the memory limit up to which the command may let the state grow. */

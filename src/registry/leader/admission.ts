@@ -5,7 +5,7 @@ import {
   MalformedBytesError,
   supports,
 } from '../../base/index.ts';
-import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
+import { fitsReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { checkNotDiverged } from '../commands/machines.ts';
 import { REGISTRY } from '../machine-digests.ts';
 import { checkGrantsNothing, isOnHold } from '../recovery-hold.ts';
@@ -36,7 +36,7 @@ export function growthWithin(
   if (command.type === 'joined') return growthOfAll(state, command.commands, left, limit);
   const growth = growthOf(state, command);
   const reserve = (shareFor(command) - 1) * limit;
-  const fits = growth <= Math.max(0, left + reserve) || fitsSessionReserve(state, command, limit);
+  const fits = growth <= Math.max(0, left + reserve) || fitsReserve(state, command, limit);
   return fits || state.hasResultFor(header) ? growth : undefined;
 }
 

@@ -29,6 +29,8 @@ export class LockTable {
   held = 0;
   /** The number of waiters, over all locks. */
   waiting = 0;
+  /** The holders and waiters of all locks. */
+  entryCount = 0;
   /** Called with each queue entry that is granted or removed. */
   onDecided: (queueEntry: QueueEntry) => void = () => undefined;
   readonly #queues: Map<ByteString, LockQueue> = new Map();
@@ -135,6 +137,7 @@ export class LockTable {
   #count({ granted, waiting }: LockQueue, sign: 1 | -1): void {
     if (granted.size > 0) this.held += sign;
     this.waiting += sign * waiting.size;
+    this.entryCount += sign * (granted.size + waiting.size);
   }
 
   /** Sorts all queues by token, after their entries were loaded out of order. */

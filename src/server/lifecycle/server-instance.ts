@@ -31,7 +31,7 @@ import { MachineActivity } from '../monitoring/machine-activity.ts';
 import { UnhandledEffects } from '../monitoring/unhandled-effects.ts';
 import { RegistryService } from '../registry-service.ts';
 import type { ResolvedOptions, ServerOptions, ServerTls } from './server-options.ts';
-import { stateBudget } from './state-budget.ts';
+import { nodeBudgets } from './state-budget.ts';
 import { trackConnections } from './track-connections.ts';
 import { runTreeWork } from './hash-tree-scheduler.ts';
 import { WallClock } from './wall-clock.ts';
@@ -132,7 +132,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     autopilot: hooks.replica,
     holdLevel: resolved.holdLevel,
     skipEntries: resolved.skipEntries,
-    stateBudget: stateBudget(settings.maxStateBytes),
+    ...nodeBudgets(options),
     onApplied: () => {
       wallClock?.reached(registry.view.time);
       service.applied();

@@ -1,5 +1,6 @@
-/** How much memory this process has for the replicated state, and for its clients. */
+/** How much memory this process has for the replicated state, its log and its clients. */
 import { MIB } from '../../base/index.ts';
+import type { LogBudget, NodeSettings } from '../../node/index.ts';
 import { processMemory, type ProcessMemory } from '../../system/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 
@@ -18,6 +19,8 @@ const STATE_SHARE = 0.45;
 const MIN_SHARE = 0.1;
 /** The part of the heap for the streams, open requests and watches of all clients. */
 const CONNECTIONS_SHARE = 0.25;
+/** Less log than this is not worth the fixed costs of a snapshot. */
+const MIN_LOG_BYTES = 4 * MIB;
 
 /**
  * Returns the memory budget of the state: `maxStateBytes` if that is finite, otherwise a share of
@@ -35,6 +38,27 @@ export function stateBudget(
     heapBytes: shareOf(memory.heapBytes, PROGRAM_HEAP_BYTES),
     totalBytes: shareOf(memory.totalBytes, PROGRAM_BYTES),
   };
+}
+
+/** Returns the budgets of a node. A setting that the user has given replaces its part of them. */
+export function nodeBudgets(
+  {
+    store,
+    settings = {},
+  }: { store: { kind: string }; settings?: Partial<NodeSettings> | undefined },
+  memory: ProcessMemory = processMemory(),
+): { readonly stateBudget: StateBudget; readonly logBudget: LogBudget } {
+  const { maxStateBytes, snapshotEveryEntries, snapshotEveryBytes, trailingEntries } = settings;
+  const whole = stateBudget(maxStateBytes, memory);
+  // A store in memory takes half, for its snapshot and its log.
+  const isShared = store.kind === 'memory' && !Number.isFinite(maxStateBytes);
+  const totalBytes = Math.floor(whole.totalBytes / (isShared ? 2 : 1));
+  const logBudget = {
+    minBytes: (snapshotEveryEntries ?? snapshotEveryBytes) ? Infinity : MIN_LOG_BYTES,
+    minTrailingBytes: trailingEntries ? Infinity : MIN_LOG_BYTES,
+    maxBytes: store.kind === 'memory' ? totalBytes / 2 : Infinity,
+  };
+  return { stateBudget: { ...whole, totalBytes }, logBudget };
 }
 
 export function connectionsHeapBytes(): number {

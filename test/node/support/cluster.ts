@@ -24,6 +24,7 @@ import { World } from '../../../jepsen-lite/simulation/world.ts';
 
 export interface ClusterOptions {
   readonly seed?: number;
+  readonly logBudget?: NodeOptions['logBudget'];
   readonly settings?: Partial<NodeSettings>;
   /** What one node, by name, is started with beside `settings`. */
   readonly settingsOf?: (name: string) => Partial<NodeSettings>;
@@ -139,6 +140,7 @@ export class Cluster {
       transport,
       stateMachine: overrides.stateMachine ?? machine,
       environment: life,
+      logBudget: this.#options.logBudget,
       settings: {
         ...defaultSettings,
         checkInvariants: true,

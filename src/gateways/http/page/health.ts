@@ -123,7 +123,7 @@ function nodesHeadline(view: ClusterView): Headline {
     const sentence =
       `${nearLimits.map(lineText).join(', ')}. Requests beyond a limit are rejected. Raise that ` +
       'of a user with "holdfast user limit", and that of a prefix with "holdfast quota set". ' +
-      'Work off a queue, or discard its dead letters.';
+      'Work off a queue, or discard its dead letters. A full heap needs more memory.';
     return { severity: 'warn', title: 'Some limits are nearly reached', sentence };
   }
   const title =

@@ -1,0 +1,46 @@
+/** What a node does as its heap fills. Sizes are percentages of the heap. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeOptions } from '../../src/node/index.ts';
+import { HeapGuard } from '../../src/node/members/heap-guard.ts';
+
+function guarded(maxStateBytes = Infinity) {
+  const memory = { heapBytes: 0 };
+  const events: string[] = [];
+  let live: object | undefined;
+  const guard = new HeapGuard({
+    stateBudget: { heapBytes: 45, totalBytes: 1000 },
+    settings: { maxStateBytes },
+    stateMachine: { memory },
+    environment: { liveHeap: () => live, log: (level: string) => events.push(level) },
+    transport: { identityChanged: () => events.push('announce') },
+  } as unknown as NodeOptions);
+  return (state: number, collected?: number, role?: 'leader' | 'restoring'): string => {
+    memory.heapBytes = state;
+    if (collected !== undefined) live = { usedBytes: collected, limitBytes: 100 };
+    guard.check(role === 'leader', role === 'restoring');
+    return [guard.budget!.heapBytes, ...events.splice(0)].join(' ');
+  };
+}
+
+test('[SRV-920] a state that fills the heap is capped, also between two collections', () => {
+  const step = guarded();
+  assert.deepEqual(
+    [step(0, 60), step(19), step(20), step(22), step(10), step(9)],
+    ['45', '45', '20 warn announce', '20', '20', '45 info announce'],
+  );
+});
+
+test('[SRV-920] with a small state, or with maxStateBytes, a node only warns', () => {
+  const step = guarded();
+  assert.deepEqual([step(1, 90), step(4), step(5)], ['45 warn', '45', '5 warn announce']);
+  assert.equal(guarded(45)(30, 90), '45 warn');
+});
+
+test('[SRV-920] a restore does not count, and a leader keeps its connections', () => {
+  const step = guarded();
+  assert.deepEqual(
+    [step(40, 90, 'restoring'), step(40), step(40, 90, 'leader'), step(40)],
+    ['45', '45', '40 warn', '40 announce'],
+  );
+});
