@@ -27,7 +27,7 @@ test('[SRV-921] a store in memory shares the budget, and given settings keep the
 test('[NODE-920] large writes to a small state leave a short log', async () => {
   await using node = await Holdfast.start({ ...lone(), limits: { historyRevisions: 1 } });
   for (let i = 0; i < 200; i++) await node.registry.put('k', new Uint8Array(MIB / 8));
-  await until('8 MiB of log', () => node.status().lastIndex - node.status().firstIndex! < 70);
+  await until('8 MiB of log', () => node.status().lastIndex - node.status().firstIndex < 70);
 });
 
 test('[SRV-922] the limits of cluster and node are reported like quotas', async () => {

@@ -26,7 +26,7 @@ async function logOf(stateBytes: number | undefined, budget = {}, settings = {})
     points.add(cluster.status('a').snapshotIndex);
   }
   const [, first = 0, second = 0] = points;
-  return { between: second - first, kept: second + 1 - cluster.status('a').firstIndex! };
+  return { between: second - first, kept: second + 1 - cluster.status('a').firstIndex };
 }
 
 test('[NODE-920] the log follows the size of the state, between a floor and a cap', async () => {

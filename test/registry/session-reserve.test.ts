@@ -1,7 +1,7 @@
-/** Sessions in a state that is far beyond its memory limit. */
+/** Sessions and locks in a state that is far beyond its memory limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RegistryCommand } from '../../src/registry/index.ts';
+import { EXCLUSIVE, type RegistryCommand } from '../../src/registry/index.ts';
 import { rejected, resultOf, Rig } from './rig.ts';
 
 const LIMIT_BYTES = 1_200_000;
@@ -39,4 +39,20 @@ test('[SRV-60] without memory for results, a session still has one write at a ti
   rejected(write(2, 0), 'overloaded');
   resultOf(write(1, 0), 'done');
   resultOf(write(2, 1), 'done');
+});
+
+test('[REG-920] from level 6 on, a state far beyond its limit admits some small locks', () => {
+  for (const level of [5, 6]) {
+    const rig = new Rig();
+    rig.raise({ level });
+    const session = rig.open();
+    for (let i = 0; i < 10; i++) rig.put(`long/${i}`, 'x'.repeat(500_000));
+    rig.do({ type: 'setMemoryLimit', limit: { heapBytes: LIMIT_BYTES, totalBytes: LIMIT_BYTES } });
+    const lock = (name: string, metadata = new Uint8Array(0)) =>
+      rig.do({ type: 'lock', name, wait: false, metadata, terms: EXCLUSIVE }, { session });
+    rejected(lock('l'.repeat(500), new Uint8Array(800)), 'state-full');
+    const results = Array.from({ length: 30 }, (_, i) => lock(`l${i}`));
+    assert.equal(results.filter(({ type }) => type !== 'error').length, level === 6 ? 25 : 0);
+    rejected(results.at(-1)!, 'state-full');
+  }
 });

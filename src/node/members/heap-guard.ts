@@ -1,4 +1,4 @@
-/** Warns of a nearly full heap, and then lowers this node's budget so that the state cannot grow. */
+/** Warns of a nearly full heap, and lowers this node's budget so that the state cannot grow. */
 import { MIB } from '../../base/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 import type { HeapUse, NodeOptions } from '../runtime/contract.ts';

@@ -264,7 +264,7 @@ export class SnapshotSaver {
     return isWanted && this.#blocker('repair', this.#hooks.applied()) === undefined;
   }
 
-  /** Whether a follower should get a newer snapshot than that at `index`, with less log after it. */
+  /** Whether a follower should get a newer snapshot than that at `index`, and so less log. */
   prefersNewerThan(index: LogIndex): boolean {
     if (this.#retention === undefined) return this.canRefresh;
     const pays = index < this.#raft.snapshotIndex || this.#retention.outweighs(this.#bytes ?? 0);
