@@ -104,6 +104,7 @@ function allRows(): Row[] {
     'sqlite, 1,000 keys',
     'etcd',
     'file',
+    'memory',
     'counter',
     'registry',
     'overwrite, random',
