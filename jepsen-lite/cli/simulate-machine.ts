@@ -1,6 +1,7 @@
 /** `simulate --machine`: runs the test of a module like the function `simulate` in a program. */
 import { startProgress } from '../../src/cli/progress.ts';
 import { printJson, printText } from '../../src/cli/output.ts';
+import { passedLine } from '../simulation/tally.ts';
 import { isClusterTest } from '../user/cluster-test.ts';
 import { simulate, type SimulateChoice } from '../user/simulate.ts';
 import { endWith } from './exit.ts';
@@ -36,6 +37,7 @@ export async function simulateMachine(
     });
   } else {
     printText(summary);
+    if (passed) printText(passedLine(runs, testedNothing));
   }
   endWith(failure !== undefined ? 'violation' : passed ? 'passed' : 'unknown');
 }

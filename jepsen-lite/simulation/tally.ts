@@ -49,6 +49,12 @@ function neverLines(names: readonly string[], where: string): readonly string[] 
   return [`not tested, because it never happened: ${summary.join('; ')}`];
 }
 
+/** The last line of a command that passed. The notes on coverage before it read like a failure. */
+export function passedLine(runs: number, lacks: readonly Lack[]): string {
+  const line = `passed: no violation in ${counted(runs, 'run')}`;
+  return lacks.length === 0 ? line : `${line}, but ${lacksText(lacks)}`;
+}
+
 export class Tally {
   readonly #begunAt = performance.now();
   readonly #outcomes = { passed: 0, violation: 0, unknown: 0 };

@@ -32,6 +32,7 @@ test('[KIT-4] simulate runs each seed, twice with --twice, and prints a summary'
     stdout,
     /\nnot tested, because it never happened: two leaders of different terms were /,
   );
+  assert.match(stdout, /\npassed: no violation in 2 runs\n$/);
   assert.equal(code, 0);
 });
 

@@ -25,7 +25,7 @@ import {
   withSimulationOptions,
 } from '../simulation-flags.ts';
 import type { SimulationFlags } from '../simulation-flags.ts';
-import { Tally } from '../../simulation/tally.ts';
+import { passedLine, Tally } from '../../simulation/tally.ts';
 import type { SimulateChoice } from '../../user/simulate.ts';
 import { simulateMachine } from '../simulate-machine.ts';
 
@@ -151,7 +151,9 @@ async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
   progress.end(tally.runs === 0 ? end : `${seedsText(from, from + tally.runs - 1)} ${end}`);
   if (format === 'json') printJson({ type: 'summary', ...tally.toJson(), interrupted: isCutShort });
   else for (const line of tally.lines(' (-w json lists all)')) printText(line);
-  endWith(isCutShort && tally.outcome === 'passed' ? 'unknown' : tally.outcome);
+  const outcome = isCutShort && tally.outcome === 'passed' ? 'unknown' : tally.outcome;
+  if (format !== 'json' && outcome === 'passed') printText(passedLine(tally.runs, tally.lacks));
+  endWith(outcome);
 }
 
 function choiceOf(flags: SimulateFlags): SimulateChoice {
