@@ -148,7 +148,12 @@ test('the rules that took the place of retired ones are listed, and retired ones
 test('files, folders and links that the pages for contributors name exist', () => {
   const decisions = 'docs/internals/decisions';
   const decisionPages = readdirSync(decisions).map((name) => join(decisions, name));
-  const pages = ['ARCHITECTURE.md', 'CONTRIBUTING.md', ...decisionPages];
+  const pages = [
+    'ARCHITECTURE.md',
+    'CONTRIBUTING.md',
+    'docs/internals/modules.md',
+    ...decisionPages,
+  ];
   const paths = sourceFiles().map(({ path }) => `/${path}`);
   const faults: string[] = [];
   for (const page of pages) {
@@ -165,4 +170,18 @@ test('files, folders and links that the pages for contributors name exist', () =
     }
   }
   assert.deepEqual(faults, []);
+});
+
+test('each invariant of ARCHITECTURE.md names a rule, and checks that its checker has', () => {
+  const row = /^\| \d+ \| .* \| (\S+) \| `src\/.*` \| (.*)`(\S+)` \|$/gm;
+  const rows = [...readFileSync('ARCHITECTURE.md', 'utf8').matchAll(row)];
+  assert.equal(rows.length, 10);
+  const listed = new Set(ruleIds());
+  for (const [, rule = '', checks = '', file = ''] of rows) {
+    assert.ok(listed.has(rule), rule);
+    const checker = readFileSync(join('jepsen-lite', file), 'utf8');
+    for (const [, name] of checks.matchAll(/`(\S+)`/g)) {
+      assert.ok(checker.includes(`'${name}'`), `${file} has no check ${name}`);
+    }
+  }
 });

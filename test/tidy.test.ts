@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { circlesIn } from './tidy/circles.ts';
 import { sourceFiles, type SourceFile } from './tidy/sources.ts';
 
-/** The other modules that each module may import; see ARCHITECTURE.md. */
+/** The other modules that each module may import; see docs/internals/modules.md. */
 const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/base': [],
   'src/system': ['src/base'],
@@ -209,7 +209,7 @@ test('no file is longer than 500 lines and no line wider than 100 columns', () =
   assert.deepEqual(faults, []);
 });
 
-test('modules import only the modules that ARCHITECTURE.md allows', () => {
+test('modules import only the modules that docs/internals/modules.md allows', () => {
   const faults: string[] = [];
   for (const file of files) {
     const module = moduleOf(file.path);
@@ -233,13 +233,15 @@ test('modules import only the modules that ARCHITECTURE.md allows', () => {
   assert.deepEqual(faults, []);
 });
 
-test('the tables of ARCHITECTURE.md list each module with the imports that it is allowed', () => {
+test('the tables of modules.md list each module with the imports that it is allowed', () => {
   const modules = Object.keys(ARROWS);
   // The last column names modules by the end of their paths.
   const named = (name: string): string[] =>
     name === 'index' ? ['src'] : modules.filter((path) => path.endsWith(`/${name}`));
   const listed: Record<string, string[]> = {};
-  const rows = readFileSync('ARCHITECTURE.md', 'utf8').matchAll(/^\| (`.*`) \| .* \| (.*) \|$/gm);
+  const rows = readFileSync('docs/internals/modules.md', 'utf8').matchAll(
+    /^\| (`.*`) \| .* \| (.*) \|$/gm,
+  );
   for (const [, paths = '', imports = ''] of rows) {
     for (const path of paths.replaceAll('`', '').split(', ')) {
       if (path !== 'src/index.ts') listed[path] = imports.split(', ').flatMap(named).toSorted();
