@@ -6,13 +6,14 @@ import { parse } from 'yaml';
 import { run } from './image.mjs';
 
 const FILE = '.github/workflows/ci.yml';
+const SITE_FILE = '.github/workflows/site.yml';
 const PACKAGE = 'actionlint=1.7.12';
 
 export function checkWorkflow(directory) {
   const prefix = join(directory, 'actionlint');
   run('micromamba', ['create', '-q', '-y', '-p', prefix, '-c', 'conda-forge', PACKAGE]);
-  run(join(prefix, 'bin/actionlint'), [FILE]);
+  run(join(prefix, 'bin/actionlint'), [FILE, SITE_FILE]);
   const { jobs } = parse(readFileSync(FILE, 'utf8'));
   assert.equal(jobs.ci.steps.at(-1).run, '.ci/run ${{ matrix.part }}');
-  console.log(`actionlint accepts ${FILE}`);
+  console.log(`actionlint accepts ${FILE} and ${SITE_FILE}`);
 }
