@@ -95,7 +95,8 @@ test('the listings about keys and schedules of jobs do what their pages say', as
     START,
     "const [mails, to] = [node.jobs.queue('mails'), 'ada'];",
     "const send = () => console.log('sent');",
-    listing('jobs', 'moves the reminder'),
+    listing('debounce', 'moves the reminder'),
+    listing('debounce', 'digest/'),
     'for (const { key, rule } of await node.jobs.list()) console.log(key, rule.cron);',
     listing('migrate-jobs', 'task.stop').replace(
       'await task.stop',
@@ -106,4 +107,43 @@ test('the listings about keys and schedules of jobs do what their pages say', as
     'console.log((await node.jobs.schedules())[0].isDormant); await node.stop();',
   );
   assert.deepEqual(lines, ['waiting', 'digest/ada 0 8 * * 1', 'sent', 'true']);
+});
+
+const TEST_SERVICE = `import { testService } from 'holdfast';
+const node = testService();
+const { registry } = node;`;
+
+test('the debounced job runs once, after the last change', async () => {
+  const lines = await linesOf(
+    TEST_SERVICE,
+    listing('debounce', 'productChanged'),
+    `for (let i = 0; i < 3; i++) await productChanged(7).then(() => node.advance('29s'));
+    console.log('quiet');
+    await node.advance('2s');`,
+  );
+  assert.deepEqual(lines, ['quiet', 'indexes product 7']);
+});
+
+test('two payments of one order charge once', async () => {
+  const lines = await linesOf(
+    TEST_SERVICE,
+    `const paid = new Set();
+    const orders = { isPaid: async (id) => paid.has(id), markPaid: async (id) => paid.add(id) };
+    const charge = async (id, { idempotencyKey }) => console.log(idempotencyKey);`,
+    listing('locks', 'function pay'),
+    'await Promise.all([pay(7), pay(7)]);',
+  );
+  assert.deepEqual(lines, ['order-7']);
+});
+
+test('the unit tests of a job and a lock pass in one file', async () => {
+  await inPackage(async (cwd) => {
+    for (const name of ['orders.mjs', 'orders.test.mjs']) {
+      writeFileSync(join(cwd, name), listing('testing', `// ${name}`));
+    }
+    const args = ['--test-reporter=tap', 'orders.test.mjs'];
+    const options = { cwd, env: {}, timeout: 30_000 };
+    const { stdout } = await promisify(execFile)(process.execPath, args, options);
+    assert.match(stdout, /^# pass 2$/m);
+  });
 });

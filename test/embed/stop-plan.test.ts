@@ -33,11 +33,9 @@ test("[SHUTDOWN-9] the manual's times are those of the plan", () => {
   const reserve = 100 - effects({ ...FIXED, stopTimeoutMs: 100_000 });
   const closing = 100 - stopPlan({ ...FIXED, stopTimeoutMs: 100_000 }).snapshotMs / 1000;
   const sentences = {
-    'developers/how-to/shutdown.md': [
+    'reference/services.md': [
       `a replica ends within ${exit({ ...REPLICA, ...JOBS })} s.`,
       `fixed peers ends within ${exit(FIXED)} s, or ${exit({ ...FIXED, ...JOBS })} s with jobs.`,
-    ],
-    'developers/how-to/effects.md': [
       `for ${effects(REPLICA)} s in a replica and ${effects(FIXED)} s with fixed peers`,
     ],
     'internals/decisions/timers-and-effects.md': [
