@@ -19,7 +19,7 @@ function readOptions() {
   const options = { build: { type: 'boolean' }, port: { type: 'string', default: '4173' } };
   try {
     const { build, port } = parseArgs({ options }).values;
-    if (!/^\d+$/.test(port) || Number(port) > 65_535) throw new Error(`'${port}' is not a port`);
+    if (!/^\d+$/.test(port) || Number(port) > 65_535) throw new Error('a port is 0 to 65535');
     return { isBuildOnly: build, port: Number(port) };
   } catch (error) {
     return fail(`${error.message}\n${USAGE}`);

@@ -15,7 +15,7 @@ export const stagedPath = (path) => path.replace(/README\.md$/, 'index.md');
 export function stagePages() {
   rmSync(STAGE, { recursive: true, force: true });
   cpSync(join(ROOT, 'docs/images'), join(STAGE, 'docs/images'), { recursive: true });
-  const manual = readdirSync(join(ROOT, 'docs'), { recursive: true });
+  const manual = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' });
   const paths = [...readdirSync(ROOT), ...manual.map((path) => `docs/${path}`)];
   for (const page of paths.filter((path) => path.endsWith('.md'))) {
     const text = read(page)

@@ -97,7 +97,8 @@ test('the first result of a search is the page for the task', () =>
       await page.getByRole('button', { name: 'Search' }).click();
       await page.locator('#localsearch-input').fill(words);
       const first = page.locator(`.results li:first-child a[href*="/how-to/${name}.html"]`);
-      await first.waitFor().finally(() => screenshot(page, 'search'));
+      await first.waitFor();
+      await screenshot(page, 'search');
       await page.keyboard.press('Enter');
       await shows(page, 'main h1', title);
     }
