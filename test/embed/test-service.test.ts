@@ -110,7 +110,7 @@ test("[SERVICE-8] it takes over a program's own service, and opens nothing", asy
   assert.throws(() => testService({ nwo: now } as never), /nwo/);
 });
 
-test("[SERVICE-8] each test gets the program's own service without the last one's data", async () => {
+test("[SERVICE-8] each test gets the program's own service without earlier data", async () => {
   const lines: string[] = [];
   const bell = defineStateMachine<{ rings: number }, null, void, undefined, undefined, number>({
     name: 'bell',

@@ -182,7 +182,7 @@ describe('a development server', { concurrency: 2 }, () => {
       await sleep(1_100);
       for (const name of ['old', 'last', 'kept', 'other', 'later', 'new'])
         await node.jobs.queue(name).add(1);
-      while (ran.length < 4) await sleep(20);
+      await until('four runs', () => ran.length >= 4);
       console.log(ran.sort().join(), 'ran');`;
     const server = start(source, { NODE_ENV: 'development' });
     await server.prints('kept,later,new,other ran');
