@@ -5,7 +5,6 @@ import { HoldfastError, KIB, messageOf } from '../base/index.ts';
 import type { BackupStorage } from './storage.ts';
 
 const chunkSize = 256 * KIB;
-const level = constants.Z_BEST_SPEED;
 
 /** Returns a storage that packs and unpacks the files whose names end in `.gz`. */
 export function withGzip(storage: BackupStorage): BackupStorage {
@@ -17,6 +16,7 @@ export function withGzip(storage: BackupStorage): BackupStorage {
     read: (name, signal) =>
       through(name, storage.read(name, signal), () => createGunzip({ chunkSize })),
     write(name, chunks, signal) {
+      const level = constants.Z_BEST_SPEED;
       const packed = through(name, chunks, () => createGzip({ level, chunkSize }));
       return storage.write(name, packed, signal);
     },

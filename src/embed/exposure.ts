@@ -22,7 +22,7 @@ export interface SecretOptions {
 
 /** Whether only this machine reaches a host. Any name but `localhost` may lead further. */
 export function isLocalOnly(host: string): boolean {
-  return isIP(host) === 0 ? isLocalhost(host) : isLoopback(host);
+  return isLocalhost(host) || (isLoopback(host) && isIP(host) !== 0);
 }
 
 /**

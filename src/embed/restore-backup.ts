@@ -73,38 +73,40 @@ function isSource(file: unknown): boolean {
   );
 }
 
-const schema = z
-  .object({
-    file: z.custom<BackupSource>(isSource, 'file must be the path of a backup, or its bytes'),
-    id: nodeIdSchema,
-    peers: z.record(
-      nodeIdSchema,
-      addressSchema,
-      'peers must map the id of every node to host:port',
-    ),
-    clusterName: z
-      .string('clusterName must be a string')
-      .min(1, 'clusterName must not be empty')
-      .optional(),
-    bumpRevision: z
-      .int('bumpRevision must be a whole number')
-      .min(1, 'bumpRevision must be at least 1, or fencing tokens would be issued twice')
-      .default(DEFAULT_BUMP),
-    passwords: z
-      .record(
-        z.string(),
-        z.string('a password must be a string').min(1, 'a password must not be empty'),
-        'passwords must map the names of users to their passwords',
-      )
-      .optional(),
-  })
-  .refine(({ id, peers }) => Object.hasOwn(peers, id), {
-    error: ({ input }) => {
-      const { id, peers } = input as { id: string; peers: Record<string, string> };
-      const all = Object.keys(peers).join(', ');
-      return `peers must list every node of the new cluster: '${id}' is not in ${all}`;
-    },
-  });
+const schema = z.lazy(() =>
+  z
+    .object({
+      file: z.custom<BackupSource>(isSource, 'file must be the path of a backup, or its bytes'),
+      id: nodeIdSchema,
+      peers: z.record(
+        nodeIdSchema,
+        addressSchema,
+        'peers must map the id of every node to host:port',
+      ),
+      clusterName: z
+        .string('clusterName must be a string')
+        .min(1, 'clusterName must not be empty')
+        .optional(),
+      bumpRevision: z
+        .int('bumpRevision must be a whole number')
+        .min(1, 'bumpRevision must be at least 1, or fencing tokens would be issued twice')
+        .default(DEFAULT_BUMP),
+      passwords: z
+        .record(
+          z.string(),
+          z.string('a password must be a string').min(1, 'a password must not be empty'),
+          'passwords must map the names of users to their passwords',
+        )
+        .optional(),
+    })
+    .refine(({ id, peers }) => Object.hasOwn(peers, id), {
+      error: ({ input }) => {
+        const { id, peers } = input as { id: string; peers: Record<string, string> };
+        const all = Object.keys(peers).join(', ');
+        return `peers must list every node of the new cluster: '${id}' is not in ${all}`;
+      },
+    }),
+);
 
 /**
  * Writes the contents of a backup into this node's store, as the initial state of a new cluster.

@@ -14,10 +14,11 @@ const KINDS: Readonly<Record<string, string>> = {
 
 /**
  * Parse options that replace zod's default error messages: `schema.safeParse(value, plainRules)`.
- * Messages in the schema take precedence.
+ * Messages in the schema take precedence. Options are parsed once, so compiling would not pay.
  */
-export const plainRules: { readonly error: (issue: z.core.$ZodRawIssue) => string } = {
+export const plainRules: z.core.ParseContext<z.core.$ZodIssue> = {
   error: plainRule,
+  jitless: true,
 };
 
 function plainRule(issue: z.core.$ZodRawIssue): string {

@@ -18,27 +18,29 @@ const name = z
 const reason = z.string().transform((text) => oneLine(text, MAX_REASON_CHARS));
 const count = z.number().nonnegative();
 
-const offerSchema = z.object({
-  id,
-  address,
-  clusterId: name,
-  zone: name,
-  uptimeMs: count,
-  readyMs: count.optional(),
-  state: z.enum(['up', 'leaving', 'late']),
-  stop: z.enum(['draining', 'due']).optional(),
-  isSealed: z.boolean().optional(),
-  isFilled: z.boolean(),
-  hasStoreFailed: z.boolean().optional(),
-  release: name,
-  newestLevel: z.int().positive(),
-  holdsLevel: z.boolean(),
-  machines: z.array(z.tuple([name, z.int().positive()])),
-  listed: z.enum(['no', 'yes', 'fixed']).optional(),
-  isLeader: z.boolean().optional(),
-  budget: z.object({ heapBytes: count, totalBytes: count }).optional(),
-  abandon: name.optional(),
-});
+const offerSchema = z.lazy(() =>
+  z.object({
+    id,
+    address,
+    clusterId: name,
+    zone: name,
+    uptimeMs: count,
+    readyMs: count.optional(),
+    state: z.enum(['up', 'leaving', 'late']),
+    stop: z.enum(['draining', 'due']).optional(),
+    isSealed: z.boolean().optional(),
+    isFilled: z.boolean(),
+    hasStoreFailed: z.boolean().optional(),
+    release: name,
+    newestLevel: z.int().positive(),
+    holdsLevel: z.boolean(),
+    machines: z.array(z.tuple([name, z.int().positive()])),
+    listed: z.enum(['no', 'yes', 'fixed']).optional(),
+    isLeader: z.boolean().optional(),
+    budget: z.object({ heapBytes: count, totalBytes: count }).optional(),
+    abandon: name.optional(),
+  }),
+);
 
 const member = z.object({
   id,
@@ -48,40 +50,42 @@ const member = z.object({
   state: z.enum(REPLICA_STATES).catch('up'),
 });
 
-const responseSchema = z.object({
-  id,
-  address,
-  hasCluster: z.boolean(),
-  clusterId: name,
-  known: z.array(z.object({ address, silentMs: count })),
-  placement: z
-    .object({
-      members: z.array(member),
-      removedAt: count,
-      waitsFor: reason,
-      lacks: reason,
-      lacksMemory: z.boolean().optional(),
-      wantedVoters: z.int().positive(),
-      closing: z.enum(['sealed', 'saved']).optional(),
-      keepsVote: z.boolean().optional(),
-    })
-    .optional(),
-  startId: name.optional(),
-  listsSender: z.boolean().optional(),
-  mayCreate: z.boolean().optional(),
-  node: z
-    .object({
-      isLeader: z.boolean(),
-      voters: count,
-      lastTerm: count,
-      lastIndex: count,
-      storeId: name.optional(),
-      electorates: z.array(z.array(z.object({ id, address, storeId: name }))).optional(),
-    })
-    .optional(),
-  leader: address.optional(),
-  stance: z.enum(STANCES).catch('manual').optional(),
-});
+const responseSchema = z.lazy(() =>
+  z.object({
+    id,
+    address,
+    hasCluster: z.boolean(),
+    clusterId: name,
+    known: z.array(z.object({ address, silentMs: count })),
+    placement: z
+      .object({
+        members: z.array(member),
+        removedAt: count,
+        waitsFor: reason,
+        lacks: reason,
+        lacksMemory: z.boolean().optional(),
+        wantedVoters: z.int().positive(),
+        closing: z.enum(['sealed', 'saved']).optional(),
+        keepsVote: z.boolean().optional(),
+      })
+      .optional(),
+    startId: name.optional(),
+    listsSender: z.boolean().optional(),
+    mayCreate: z.boolean().optional(),
+    node: z
+      .object({
+        isLeader: z.boolean(),
+        voters: count,
+        lastTerm: count,
+        lastIndex: count,
+        storeId: name.optional(),
+        electorates: z.array(z.array(z.object({ id, address, storeId: name }))).optional(),
+      })
+      .optional(),
+    leader: address.optional(),
+    stance: z.enum(STANCES).catch('manual').optional(),
+  }),
+);
 
 export function encodeOfferMessage(message: Offer | OfferResponse): Uint8Array {
   return Buffer.from(JSON.stringify(message));
@@ -104,7 +108,7 @@ function decode<T>(schema: z.ZodType<T>, bytes: Uint8Array): T {
   } catch {
     throw new MalformedBytesError('a message between replicas is not valid JSON');
   }
-  const parsed = schema.safeParse(json);
+  const parsed = schema.safeParse(json, { jitless: true });
   if (parsed.success) return parsed.data;
   const field = parsed.error.issues[0]?.path.join('.');
   throw new MalformedBytesError(`a message between replicas has an invalid field '${field}'`);

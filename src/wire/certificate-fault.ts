@@ -2,6 +2,9 @@
 import type { TLSSocket } from 'node:tls';
 import { hasExpired } from './certificate-trust.ts';
 
+/** Unlike `instanceof`, this does not load `node:tls`. */
+export const isTls = (socket: object): socket is TLSSocket => 'encrypted' in socket;
+
 /**
  * Returns why the other side's certificate is missing or untrusted; undefined if it is trusted.
  *

@@ -1,8 +1,7 @@
 /** Reads the names in a certificate. Whether the certificate is trusted is checked by TLS. */
 import { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
-import { certificateFault } from './certificate-fault.ts';
+import { certificateFault, isTls } from './certificate-fault.ts';
 
 /** The members of `X509Certificate` that are used to check its names. */
 export type NodeCertificate = Pick<
@@ -67,6 +66,6 @@ export function haveSameNames(a: NodeCertificate, b: NodeCertificate): boolean {
 }
 
 function trustedCertificate(socket: Socket): X509Certificate | undefined {
-  if (!(socket instanceof TLSSocket) || certificateFault(socket) !== undefined) return undefined;
+  if (!isTls(socket) || certificateFault(socket) !== undefined) return undefined;
   return socket.getPeerX509Certificate();
 }

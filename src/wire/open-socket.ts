@@ -1,5 +1,6 @@
 import { connect as connectTcp, isIP, type LookupFunction, type Socket } from 'node:net';
-import { connect as connectTls, TLSSocket } from 'node:tls';
+import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { isTls } from './certificate-fault.ts';
 import type { HostAndPort } from './address.ts';
 import { lookupHost } from './host-lookup.ts';
 import type { TlsInput } from './pem.ts';
@@ -53,7 +54,7 @@ export function openSocket(
     tls === undefined
       ? connectTcp(target)
       : connectTls({ ...secureOptions(tls), ...target, servername, rejectUnauthorized });
-  if (socket instanceof TLSSocket) explainSecrets(socket, isOfSecret(tls));
+  if (isTls(socket)) explainSecrets(socket, isOfSecret(tls));
   if (isIP(host) === 0) resolving.add(socket);
   // Set both on the socket, because `tls.connect` ignores them as options in Node.js 20 and 22.
   // Nagle's algorithm is off, since it delays a small message until the previous one is
@@ -63,7 +64,7 @@ export function openSocket(
 
 /** Calls `opened` once a socket of `openSocket` has reached a node that it may trust. */
 export function whenOpen(socket: Socket, opened: () => void): Socket {
-  if (!(socket instanceof TLSSocket)) return socket.once('connect', opened);
+  if (!isTls(socket)) return socket.once('connect', opened);
   return socket.once('secureConnect', () => {
     if (socket.authorized) return opened();
     // Node.js would drop the handshake's last message, from which the node learns the reason.
@@ -92,7 +93,7 @@ function explainSecrets(socket: TLSSocket, hasSecret: boolean): void {
 export function slowStep(socket: Socket): string {
   if (resolving.has(socket)) return ` (${SLOW_LOOKUP})`;
   if (socket.connecting) return ' (waiting for the TCP connection)';
-  const isInTls = socket instanceof TLSSocket && !socket.authorized;
+  const isInTls = isTls(socket) && !socket.authorized;
   return ` (connected, waiting for the ${isInTls ? 'TLS' : "node's"} handshake)`;
 }
 

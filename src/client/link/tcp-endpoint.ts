@@ -3,7 +3,6 @@
  * the right cluster, then carries requests and responses.
  */
 import { isIP, type Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { type ErrorCode, MalformedBytesError } from '../../base/index.ts';
 import {
   type Channel,
@@ -41,6 +40,7 @@ import {
   whenOpen,
   WireError,
   failureText,
+  isTls,
 } from '../../wire/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { ClusterPin } from './cluster-pin.ts';
@@ -216,7 +216,7 @@ class TcpEndpoint implements Channel {
   /** Handles a failure to connect or to agree on TLS. */
   #connectFailed(socket: Socket, error: Error): void {
     const reason = failureText(error);
-    const untrusted = socket instanceof TLSSocket && socket.authorizationError;
+    const untrusted = isTls(socket) && socket.authorizationError;
     const check = "check the node's certificate and its chain against this client's CA";
     if (reason.endsWith(SAME_SECRET)) this.#end(reason, 'wrong-certificate');
     else if (untrusted)

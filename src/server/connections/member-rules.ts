@@ -1,10 +1,9 @@
 /** Rules for client connections that depend on whether the certificate names a member. */
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { HoldfastError } from '../../base/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
-import { certificateFault, hostOf, namesHost, namesId } from '../../wire/index.ts';
+import { certificateFault, hostOf, namesHost, namesId, isTls } from '../../wire/index.ts';
 import type { MemberRequest } from './socket-client.ts';
 
 type Members = Readonly<Record<string, { readonly address: string }>>;
@@ -48,7 +47,7 @@ function namesOf(
   socket: Socket,
   rule: PeerCertificates | undefined,
 ): (id: string, address: string) => boolean {
-  if (rule === undefined || rule === 'any' || !(socket instanceof TLSSocket)) return () => false;
+  if (rule === undefined || rule === 'any' || !isTls(socket)) return () => false;
   if (certificateFault(socket) !== undefined) return () => false;
   const certificate = socket.getPeerX509Certificate()!;
   return (id, address) =>

@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { Port, type ConnectionTracker, type TrackedConnection } from '../../connections/index.ts';
 import {
   certificateFault,
@@ -10,6 +9,7 @@ import {
   SAME_SECRET,
   UNKNOWN_HELLO,
   type WireError,
+  isTls,
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import type { Acceptor, Introduction } from './inbound-handshake.ts';
@@ -123,7 +123,7 @@ export class Listener implements Acceptor {
    */
   #faultOf(socket: Socket): string | undefined {
     const { tls } = this.#options;
-    if (tls?.requestClientCertificate !== true || !(socket instanceof TLSSocket)) return undefined;
+    if (tls?.requestClientCertificate !== true || !isTls(socket)) return undefined;
     const isOptional = tls.clientCertificates === 'optional';
     if (isOptional && socket.getPeerX509Certificate() === undefined) return undefined;
     return certificateFault(socket);
@@ -134,7 +134,7 @@ export class Listener implements Acceptor {
     const { reason, logged, remedy } = rejectionTexts(fault, isOfSecret(this.#options.tls));
     const page = `${reason}\n${remedy}\n`;
     connection.reject(`closed a connection from ${host}: ${logged}`);
-    if (socket instanceof TLSSocket && socket.alpnProtocol === 'h2') {
+    if (isTls(socket) && socket.alpnProtocol === 'h2') {
       // `http` is set here: the port offers `h2` only if it has an HTTP handler.
       this.#options.http?.(socket, page);
       return;

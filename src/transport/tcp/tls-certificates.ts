@@ -1,8 +1,7 @@
 /** Provides the certificates that `PeerVerifier` needs, from a node's TLS options and sockets. */
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
-import { certificatesIn, namesId } from '../../wire/index.ts';
+import { certificatesIn, namesId, isTls } from '../../wire/index.ts';
 import type { PeerCertificates, TlsOptions } from './options.ts';
 import type { CertificateSource } from './peer-verifier.ts';
 
@@ -31,7 +30,7 @@ export function tlsCertificates(
     peerCertificate: (socket) => {
       const known = shown.get(socket);
       if (known !== undefined) return known;
-      if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
+      if (!isTls(socket) || !socket.authorized) return undefined;
       const certificate = socket.getPeerX509Certificate();
       if (certificate !== undefined) shown.set(socket, certificate);
       return certificate;
