@@ -3,9 +3,10 @@
 import { existsSync } from 'node:fs';
 
 const modules = new URL('../dist/jepsen-lite/cli/main.js', import.meta.url);
-const joined = new URL('../dist/bundle/check/main.js', import.meta.url);
-// The bundle of `check` loads faster. In a checkout, a build removes it once it is out of date.
-const main = process.argv[2] === 'check' && existsSync(joined) ? joined : modules;
+const joined = new URL('../dist/bundle/jepsen-lite-main.js', import.meta.url);
+// The package has only the bundle. A checkout uses it for `check`, where the time to load counts.
+const prefersBundle = process.argv[2] === 'check' || !existsSync(modules);
+const main = prefersBundle && existsSync(joined) ? joined : modules;
 if (existsSync(main)) {
   await import(main.href);
 } else {

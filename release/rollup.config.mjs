@@ -1,86 +1,137 @@
 /**
- * Bundles the library, the command `holdfast` and `jepsen-lite check` into `dist/bundle` for the
- * package: loading a file takes longer than running what is in it, and a node needs over 800.
- * All entries of the library are in one bundle, so that they share their classes.
+ * Bundles the library and both commands into `dist/bundle`, which is all the code of the package.
+ * It is one bundle, so each module is there once, and all entries share their classes.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { packageEntries } from '../dist/src/system/package-entries.js';
+import { MODULE_MARK } from '../dist/jepsen-lite/mutants/bundled-modules.js';
+import { reportScript } from '../dist/jepsen-lite/report/script.js';
+import { PACKAGE_ENTRIES } from '../dist/src/system/package-entries.js';
+import { chunksFor } from './bundle/chunks.mjs';
+import { compact } from './bundle/compact.mjs';
+import { declarations } from './bundle/declarations.mjs';
+import { lazyBuiltins } from './bundle/lazy-builtins.mjs';
 
 const built = (path) => fileURLToPath(new URL(`../dist/${path}`, import.meta.url));
 const pathFrom = (folder, file) => relative(folder, file).replaceAll('\\', '/');
-/** This package is bundled too: it has 90 files, most of them translations. */
-const JOINED = 'zod';
+const mapValues = (object, map) =>
+  Object.fromEntries(Object.entries(object).map(([name, value]) => [name, map(value)]));
+
+const OUTPUT = built('bundle');
+/** The library's dependencies are bundled too. zod has 90 files, most of them translations. */
+const JOINED = ['zod', 'croner'];
 /** Warnings about zod's comments and circular imports, and `this` in TypeScript's emitted code. */
 const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_UNDEFINED']);
 
-/**
- * The other commands of `jepsen-lite` run as modules: they plant bugs in single files, or share
- * classes with the modules of users.
- */
-const OTHER_COMMANDS = /^\.\/commands\/(?!check\.js)/;
+/** Modules that are loaded by their paths, most of them as processes or threads. */
+const PROGRAMS = [
+  'src/cli/main.js',
+  'src/cli/hang-up.js',
+  'src/cli/library.js',
+  'src/cli/library-hooks.js',
+  'src/cli/lock-guard.js',
+  'src/log-store/conformance/crash-child.js',
+  'jepsen-lite/cli/seed-thread.js',
+  'jepsen-lite/explain/replica-thread.js',
+  'jepsen-lite/exploration/explorer-main.js',
+  'jepsen-lite/mutants/trial-main.js',
+  'jepsen-lite/real/child-preload.js',
+  'jepsen-lite/real/crash-images/file-child.js',
+  'jepsen-lite/real/crash-images/level-child.js',
+  'jepsen-lite/real/crash-images/sqlite-child.js',
+  'jepsen-lite/real/guard-main.js',
+  'jepsen-lite/real/own-machine/node-main.js',
+];
+const ENTRIES = {
+  ...PACKAGE_ENTRIES,
+  ...Object.fromEntries(PROGRAMS.map((path) => [basename(path, '.js'), path])),
+  'jepsen-lite-main': 'jepsen-lite/cli/main.js',
+};
 
-/** The fault kit recognizes these modules by their paths in stack traces. */
-const UNBUNDLED = built('jepsen-lite/explain/ambient/');
+/** The uses of the package that must load no more than they import. */
+const USES = {
+  // These start first, or replace modules before anything has loaded them.
+  early: ['hang-up', 'lock-guard', 'trial-main', 'explorer-main'].map((name) => ENTRIES[name]),
+  client: [ENTRIES.client],
+  library: [ENTRIES.index],
+  command: [ENTRIES.main],
+  check: [ENTRIES['jepsen-lite-main'], 'jepsen-lite/cli/commands/check.js'],
+};
+
+/** Modules that work with the separate modules of a checkout, and their text in the bundle. */
+const REPLACED = {
+  'src/system/unbundle.js': 'export function unbundleImports() {}',
+  'jepsen-lite/report/script.js': `export const reportScript = () => ${JSON.stringify(reportScript())};`,
+};
 
 /** The package itself may be inside a `node_modules` when it is bundled. */
 const isOwn = (id) => id.startsWith(built(''));
+const ownPath = (id) => pathFrom(built(''), id);
+const packageOf = (id) => JOINED.find((name) => id.includes(join('node_modules', name, '/')));
 
-const bundle = (input, output, isLeftOut = () => false) => ({
-  input,
+/** The licenses of bundled packages require a copy of their text. */
+function licenses({ moduleIds }) {
+  const textOf = (name) => readFileSync(built(`../node_modules/${name}/LICENSE`), 'utf8');
+  const names = JOINED.filter((name) => moduleIds.some((id) => packageOf(id) === name));
+  return names.map((name) => `/*! This file contains ${name}.\n\n${textOf(name)}*/`).join('\n');
+}
+
+/** Rewrites the paths that a module gives relative to itself. */
+function withBundledPaths(code, id) {
+  return code.replace(/(?<=new URL\(')[^']+(?=', import\.meta\.url\))/g, (path) => {
+    const file = join(dirname(id), path);
+    // An example in a comment or message names no file.
+    if (!existsSync(file)) return path;
+    if (path.endsWith('/')) return `${pathFrom(OUTPUT, file) || '.'}/`;
+    if (!isOwn(file)) return pathFrom(OUTPUT, file);
+    if (PROGRAMS.includes(ownPath(file))) return basename(file);
+    throw new Error(`${ownPath(id)} names ${path}: add that to PROGRAMS`);
+  });
+}
+
+const chunkOf = chunksFor(mapValues(USES, (paths) => paths.map(built)));
+
+const modules = {
+  input: mapValues(ENTRIES, built),
   output: {
-    dir: output,
+    dir: OUTPUT,
     chunkFileNames: '[name].js',
-    /** The license requires a copy of its text. */
-    banner: ({ moduleIds }) => {
-      const isJoined = moduleIds.some((id) => id.includes(`/node_modules/${JOINED}/`));
-      if (!isJoined) return '';
-      const license = new URL(`../node_modules/${JOINED}/LICENSE`, import.meta.url);
-      return `/*! This file contains ${JOINED}.\n\n${readFileSync(license, 'utf8')}*/`;
-    },
+    hoistTransitiveImports: false,
+    onlyExplicitManualChunks: true,
+    // The fault kit recognizes these modules by their file in stack traces.
+    manualChunks: (id, graph) =>
+      id.startsWith(built('jepsen-lite/explain/ambient/')) ? 'ambient' : chunkOf(id, graph),
+    banner: licenses,
   },
   onwarn: (warning) => {
     if (!HARMLESS.has(warning.code)) throw new Error(warning.message);
   },
-  external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== JOINED,
   treeshake: { moduleSideEffects: (id, isExternal) => isExternal || isOwn(id) },
   plugins: [
+    lazyBuiltins((id) => id.startsWith(built('src/'))),
     {
       name: 'holdfast',
-      resolveId: (id, importer) => {
-        if (id === JOINED) return fileURLToPath(import.meta.resolve(JOINED));
-        const file = join(dirname(importer ?? ''), id);
-        const staysModule = isLeftOut(id) || file.startsWith(UNBUNDLED);
-        return staysModule ? { id: pathFrom(output, file), external: true } : null;
+      resolveId(id) {
+        if (JOINED.includes(id)) return fileURLToPath(import.meta.resolve(id));
+        return id.startsWith('.') || isAbsolute(id) ? null : false;
       },
-      load: (id) =>
-        id === built('src/system/unbundle.js') ? 'export function unbundleImports() {}' : null,
-      /**
-       * Only dependencies lose unused code, so that users run what the tests have run. Rollup once
-       * took a callback for unused whose caller came through `import()`, and removed its call.
-       */
-      transform: (_, id) => (isOwn(id) ? { moduleSideEffects: 'no-treeshake' } : null),
-      /** Other files are found from the module that names them, which is in the package, too. */
-      resolveImportMeta: (property, { chunkId, moduleId }) => {
-        if (property !== 'url') return null;
-        const path = pathFrom(dirname(join(output, chunkId)), moduleId);
-        return `new URL(${JSON.stringify(path)}, import.meta.url).href`;
+      load: (id) => REPLACED[ownPath(id)] ?? null,
+      transform(code, id) {
+        if (!isOwn(id)) return `${MODULE_MARK}${packageOf(id) ?? 'node'}\n${code}`;
+        const body = withBundledPaths(code, id).replace(/^#!.*/, '');
+        // Only dependencies lose unused code, so that users run what the tests have run. Rollup
+        // once took a callback for unused whose caller came through `import()`, and removed it.
+        return { code: `${MODULE_MARK}${ownPath(id)}\n${body}`, moduleSideEffects: 'no-treeshake' };
       },
+      renderChunk(code) {
+        return compact(code, this.parse(code));
+      },
+      generateBundle: () => rmSync(OUTPUT, { recursive: true, force: true }),
+      /** Tells `src/link-entries.mjs` that the bundle is whole. */
+      writeBundle: () => writeFileSync(join(OUTPUT, '.whole'), ''),
     },
   ],
-});
+};
 
-const library = packageEntries(new URL('../', import.meta.url)).map(({ bundled, module }) => [
-  basename(bundled.pathname, '.js'),
-  fileURLToPath(module),
-]);
-const command = ['main', 'hang-up', 'library', 'library-hooks'].map((name) => [
-  name,
-  built(`src/cli/${name}.js`),
-]);
-
-export default [
-  bundle(Object.fromEntries([...library, ...command]), built('bundle')),
-  bundle(built('jepsen-lite/cli/main.js'), built('bundle/check'), (id) => OTHER_COMMANDS.test(id)),
-];
+export default [declarations, modules];

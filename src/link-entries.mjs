@@ -1,39 +1,43 @@
 /**
- * Part of the build: makes the entries of the package in `dist/bundle` re-export the compiled
- * modules, unless `release/rollup.config.mjs` has bundled these very modules there. With `--force`
- * it replaces such a bundle, too.
+ * Part of the build: makes the entries of the package in `dist/bundle` and `dist/types` re-export
+ * the compiled modules, unless Rollup has bundled these very modules there. With `--force` it
+ * replaces such a bundle, too.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { readFileSync } from 'node:fs';
-import { packageEntries } from '../dist/src/system/package-entries.js';
+import { PACKAGE_ENTRIES } from '../dist/src/system/package-entries.js';
 
 const root = new URL('../', import.meta.url);
 const bundle = new URL('dist/bundle/', root);
 const INPUTS = ['package.json', 'package-lock.json', 'release/rollup.config.mjs'];
-const MODULES = ['dist/src/', 'dist/adapters/', 'dist/jepsen-lite/'];
+const MODULES = ['dist/src/', 'dist/adapters/', 'dist/jepsen-lite/', 'release/bundle/'];
 
 const changedAt = (path) => statSync(new URL(path, root), { throwIfNoEntry: false })?.mtimeMs ?? 0;
 
 function modulesIn(folder) {
   const names = readdirSync(new URL(folder, root), { recursive: true });
-  return names.filter((name) => name.endsWith('.js')).map((name) => folder + name);
+  return names.filter((name) => /\.(m?js|ts)$/.test(name)).map((name) => folder + name);
 }
 
 function isBundleCurrent() {
-  // The bundler writes the folder `check` last.
-  if (!existsSync(new URL('check/main.js', bundle))) return false;
+  // The bundler writes this file last.
+  if (!existsSync(new URL('.whole', bundle))) return false;
   const bundledAt = changedAt('dist/bundle/main.js');
   return [...INPUTS, ...MODULES.flatMap(modulesIn)].every((path) => changedAt(path) < bundledAt);
 }
 
-function linkEntries() {
-  if (existsSync(new URL('main.js', bundle))) rmSync(bundle, { recursive: true });
-  mkdirSync(bundle, { recursive: true });
-  for (const { bundled, module } of packageEntries(root)) {
-    const text = `export * from '${module.href.replace(new URL('dist/', root).href, '../')}';\n`;
-    if (existsSync(bundled) && readFileSync(bundled, 'utf8') === text) continue;
-    writeFileSync(bundled, text);
+/** `sign` is a file that the folder has only if it is bundled. */
+function linkEntries(folder, extension, sign) {
+  if (existsSync(new URL(sign, folder))) rmSync(folder, { recursive: true });
+  mkdirSync(folder, { recursive: true });
+  for (const [name, module] of Object.entries(PACKAGE_ENTRIES)) {
+    const entry = new URL(name + extension, folder);
+    const text = `export * from '../${module}';\n`;
+    if (!existsSync(entry) || readFileSync(entry, 'utf8') !== text) writeFileSync(entry, text);
   }
 }
 
-if (process.argv.includes('--force') || !isBundleCurrent()) linkEntries();
+if (process.argv.includes('--force') || !isBundleCurrent()) {
+  linkEntries(bundle, '.js', 'main.js');
+  linkEntries(new URL('dist/types/', root), '.d.ts', 'shared.d.ts');
+}

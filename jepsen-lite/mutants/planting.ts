@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { messageOf } from '../../src/base/index.ts';
+import { bundledCode, bundledPattern, changeBundled, IS_BUNDLED } from './bundled-modules.ts';
 import { editsOf, type Edit, type Mutant } from './mutant.ts';
 
 /** A bug that cannot be planted in this build. */
@@ -22,13 +23,26 @@ function urlInBuild(file: string): string {
  * Returns the source after the edit.
  * @throws PlantingError when its text does not occur exactly once
  */
-export function withEdit(source: string, { file, text, replacement }: Edit): string {
-  const times = text === '' ? 0 : source.split(text).length - 1;
-  if (times !== 1) {
-    throw new PlantingError(`its text occurs ${times} times in ${file}, not once: ${text}`);
-  }
-  const at = source.indexOf(text);
-  return source.slice(0, at) + replacement + source.slice(at + text.length);
+export function withEdit(
+  source: string,
+  { file, text, replacement }: Edit,
+  pattern: string | RegExp = text,
+): string {
+  const parts = text === '' ? [source] : source.split(pattern);
+  if (parts.length === 2) return parts.join(replacement);
+  const times = parts.length - 1;
+  throw new PlantingError(`its text occurs ${times} times in ${file}, not once: ${text}`);
+}
+
+/** Returns the file of the bundle that an edit changes. */
+function editInBundle(sources: PlantedSources, edit: Edit): PlantedSources {
+  const path = urlInBuild(edit.file).slice(BUILD.href.length);
+  const changed = changeBundled(sources, `${path}\n`, (module) => {
+    const replacement = bundledCode(edit.replacement, module);
+    return withEdit(module, { ...edit, replacement }, bundledPattern(edit.text));
+  });
+  if (Object.keys(changed).length > 0) return changed;
+  throw new PlantingError(`${edit.file} is not in the build`);
 }
 
 /** The changed sources of a bug, by URL. */
@@ -40,7 +54,8 @@ export async function plant(mutant: Mutant): Promise<PlantedSources> {
   for (const edit of editsOf(mutant)) {
     const url = urlInBuild(edit.file);
     try {
-      sources[url] = withEdit(sources[url] ?? (await sourceOf(url)), edit);
+      if (IS_BUNDLED) Object.assign(sources, editInBundle(sources, edit));
+      else sources[url] = withEdit(sources[url] ?? (await sourceOf(url)), edit);
     } catch (error) {
       const why = messageOf(error);
       throw new PlantingError(`planted bug ${mutant.id}: ${why}`);

@@ -3,7 +3,7 @@
  * the `RunRecord`.
  */
 import { writeFile } from 'node:fs/promises';
-import { pageScript } from '../../src/gateways/http/page-script.ts';
+import { reportScript } from './script.ts';
 import { showTimesIn } from '../history/unit.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import { encodePage } from './encoding.ts';
@@ -57,13 +57,12 @@ export function reportHtml(record: RunRecord): string {
           ${data}
         </script>
         <script>
-          ${markup(pageScript(SCRIPT))};
+          ${markup(reportScript())};
         </script>
       </body>
     </html> `.markup;
 }
 
-const SCRIPT = new URL('./page/main.js', import.meta.url);
 /** The page may run its own script, and load nothing. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
 

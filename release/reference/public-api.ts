@@ -3,8 +3,9 @@
  * compiler only under `typescript/unstable`; only this file and `declarations.ts` use it.
  */
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { API } from 'typescript/unstable/sync';
+import { PACKAGE_ENTRIES } from '../../src/system/package-entries.ts';
 import { commentText, DeclarationReader, sourceOf, type Declared } from './declarations.ts';
 
 export interface Entry {
@@ -26,7 +27,7 @@ export function readPublicApi(): Entry[] {
   const places = Object.entries(manifest.exports).flatMap(([path, target]) =>
     typeof target === 'string'
       ? []
-      : { specifier: manifest.name + path.slice(1), types: target.types },
+      : { specifier: manifest.name + path.slice(1), types: unbundled(target.types) },
   );
   const api = new API({ cwd: resolve('.') });
   try {
@@ -42,6 +43,11 @@ export function readPublicApi(): Entry[] {
   } finally {
     api.close();
   }
+}
+
+/** The compiler's declarations of an entry: unlike bundled ones, they lead to their sources. */
+function unbundled(types: string): string {
+  return `dist/${PACKAGE_ENTRIES[basename(types, '.d.ts')]!.replace(/\.js$/, '.d.ts')}`;
 }
 
 /**

@@ -85,7 +85,6 @@ export function exitDespiteMachines(): void {
 async function shareLibrary(): Promise<void> {
   if (isShared) return;
   isShared = true;
-  // Not `import.meta.url`: in the bundle, that points to the original, unbundled modules.
   const library = import.meta.resolve('./library.js');
   // Node.js 20 has only `register`, which later releases deprecate.
   const { registerHooks } = Module as { readonly registerHooks?: (hooks: object) => unknown };

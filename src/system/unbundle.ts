@@ -1,12 +1,12 @@
 /**
- * The package ships its code twice: as a bundle, which programs import, and as separate modules,
- * into which mutation tests can inject bugs. A test tool that runs from the modules must make a
+ * A checkout has its code twice: as a bundle, which programs import, and as separate modules,
+ * which tests import. A test tool that runs from the modules must make a
  * user's file import the modules too, because `instanceof` fails between the two copies.
  */
 import { existsSync } from 'node:fs';
 import Module from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { packageEntries } from './package-entries.ts';
+import { PACKAGE_ENTRIES } from './package-entries.ts';
 
 type Resolve = (specifier: string, context: object) => { readonly url: string };
 /** The URL of the module that replaces each entry of the bundle. */
@@ -19,12 +19,15 @@ let isRedirected = false;
  * In the bundle itself, `release/rollup.config.mjs` replaces this function with an empty one.
  */
 export function unbundleImports(): void {
-  const root = new URL('../../../', import.meta.url);
+  const dist = new URL('../../', import.meta.url);
   // Without a bundle no redirect is needed: the entry points already re-export the modules.
-  if (isRedirected || !existsSync(new URL('dist/bundle/main.js', root))) return;
+  if (isRedirected || !existsSync(new URL('bundle/main.js', dist))) return;
   isRedirected = true;
   const redirects = Object.fromEntries(
-    packageEntries(root).map(({ bundled, module }) => [bundled.href, module.href]),
+    Object.entries(PACKAGE_ENTRIES).map(([name, module]) => [
+      `${dist.href}bundle/${name}.js`,
+      dist.href + module,
+    ]),
   );
   const { registerHooks } = Module as { readonly registerHooks?: (hooks: object) => unknown };
   if (registerHooks === undefined) return redirectWithoutSyncHooks(redirects);

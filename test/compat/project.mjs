@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const checkout = join(here, '../..');
-const CODE = ['bin', 'dist/src', 'dist/bundle', 'dist/adapters', 'dist/jepsen-lite'];
+const CODE = ['bin', 'dist/bundle', 'dist/types'];
 
 /**
  * Returns the project's folder, which has copies of the programs beside this file. Packages other

@@ -1,10 +1,11 @@
 /** `npm pack` packs everything that users import, and nothing else. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path/posix';
 import { before, test } from 'node:test';
 import { linkedFiles } from '../docs/links.ts';
+import { WITH_BUNDLE } from '../support/bundle.ts';
 
 interface Manifest {
   readonly bin: Readonly<Record<string, string>>;
@@ -16,7 +17,7 @@ interface Manifest {
 
 const manifest: Manifest = JSON.parse(readFileSync('package.json', 'utf8'));
 const IMPORT = /^(?:import|export)\b[^;'"]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)/gm;
-const ADAPTER = /^dist\/(adapters\/|bundle\/(sqlite|level|s3)\.js$)/;
+const ADAPTER = /^dist\/bundle\/(sqlite|level|s3)(-medium)?\.js$/;
 let packed = new Set<string>();
 
 /** The package of `name/entry` or `@scope/name/entry`. */
@@ -56,7 +57,7 @@ test('every link of a packed page leads to a packed file or folder', () => {
   assert.deepEqual(dead, []);
 });
 
-test('every import of a packed module is packed too, or a dependency', () => {
+test('every import of a packed module is packed too, or a dependency', WITH_BUNDLE, () => {
   const installed = { ...manifest.dependencies, ...manifest.peerDependencies };
   const faults: string[] = [];
   let imports = 0;
@@ -67,7 +68,9 @@ test('every import of a packed module is packed too, or a dependency', () => {
       const specifier = fixed ?? loaded ?? '';
       imports++;
       const isThere = specifier.startsWith('.')
-        ? packed.has(join(path, '..', specifier.replace(/\.ts$/, '.d.ts')))
+        ? packed.has(
+            join(path, '..', path.endsWith('.ts') ? specifier.replace(/js$/, 'd.ts') : specifier),
+          )
         : specifier.startsWith('node:') || Object.hasOwn(installed, packageOf(specifier));
       if (!isThere) faults.push(`${path} imports ${specifier}`);
     }
@@ -77,7 +80,7 @@ test('every import of a packed module is packed too, or a dependency', () => {
 });
 
 test('the library has no import.meta, which Jest cannot turn into CommonJS', () => {
-  const reached = new Set(['dist/src/with-gateways.js']);
+  const reached = new Set(['dist/src/with-gateways.js', 'dist/bundle/with-gateways.js']);
   for (const path of reached) {
     const code = readFileSync(path, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
     assert.ok(!code.replaceAll(/"[^"\n]*"/g, '').includes('import.meta'), path);
@@ -87,11 +90,9 @@ test('the library has no import.meta, which Jest cannot turn into CommonJS', () 
   assert.ok(reached.has('dist/adapters/s3/client.js'));
 });
 
-test('only files that users need are packed, and only drivers they use must be installed', () => {
+test('only the bundle is packed, and only drivers in use must be installed', WITH_BUNDLE, () => {
   const foreign = [...packed].filter(
-    (path) =>
-      path.startsWith('dist/') &&
-      !/^dist\/(src|bundle|adapters|jepsen-lite)\/.*\.(js|d\.ts)$/.test(path),
+    (path) => path.startsWith('dist/') && !/^dist\/(bundle\/.*\.js|types\/.*\.d\.ts)$/.test(path),
   );
   assert.deepEqual(foreign, []);
   for (const driver of Object.keys(manifest.peerDependencies)) {
@@ -101,6 +102,24 @@ test('only files that users need are packed, and only drivers they use must be i
     );
     assert.ok(users.length > 0 && users.every((path) => ADAPTER.test(path)), users.join());
   }
+});
+
+test('the package is small, and has each module once', WITH_BUNDLE, () => {
+  const paths = [...packed];
+  const bytes = paths.reduce((sum, path) => sum + statSync(path).size, 0);
+  assert.ok(paths.length <= 450, `${paths.length} files`);
+  assert.ok(bytes <= 9e6, `${bytes} bytes`);
+  assert.ok(paths.filter((path) => path.endsWith('.d.ts')).length <= 20);
+  const modules = paths
+    .filter((path) => path.endsWith('.js'))
+    .flatMap((path) => readFileSync(path, 'utf8').match(/^\/\/# module .*\.js$/gm) ?? []);
+  assert.ok(modules.length > 1000, `${modules.length} modules seen`);
+  assert.equal(new Set(modules).size, modules.length);
+});
+
+test('`tsc` is the compiler of the project, not the older one that bundles declarations', () => {
+  const remedy = 'package-lock.json must keep @typescript/old inside @typescript/typescript6';
+  assert.match(realpathSync('node_modules/.bin/tsc'), /node_modules\/typescript\//, remedy);
 });
 
 test('package-lock.json names the binaries of every platform, so that npm ci takes it', () => {

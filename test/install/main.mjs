@@ -113,13 +113,18 @@ async function checkInstall(name, specifier) {
   return filesOf(join(project, 'node_modules/holdfast'));
 }
 
-/** Programs import the bundle, and the command `jepsen-lite` runs the separate modules. */
+/** Programs and the command `jepsen-lite` run the same bundle. */
 async function checkBundle(project) {
   const output = await run(project, process.execPath, 'bundle.mjs');
   console.log(output.trim().replace(/^/gm, 'bundle: '));
   const options = ['--machine', 'counter-test.mjs', '--seeds', '1', '--time', '2s'];
   await run(project, 'npx', 'jepsen-lite', 'simulate', ...options);
   console.log('bundle: jepsen-lite simulate shares its classes with the file of --machine');
+  const edit = { file: 'src/raft/quorum.js', text: 'Math.floor(voters / 2) + 1', replacement: '1' };
+  const bugs = [{ id: 'mine', breaks: 'one voter is a majority', ...edit }];
+  writeFileSync(join(project, 'bugs.json'), JSON.stringify(bugs));
+  await run(project, 'npx', 'jepsen-lite', 'mutants', '--file', 'bugs.json', '--no-shrink');
+  console.log('bundle: jepsen-lite mutants finds a planted bug');
 }
 
 /** A project that has `better-sqlite3` 13 can install the package, on any Node.js. */
@@ -154,7 +159,7 @@ async function main() {
   await run(directory, 'git', 'clone', '--quiet', '--bare', checkout, repository);
   console.log(`commit: ${(await run(repository, 'git', 'log', '-1', '--format=%h %s')).trim()}`);
   const fetched = await checkInstall('git', `git+file://${repository}`);
-  for (const file of ['dist/bundle/main.js', 'dist/bundle/check/main.js']) {
+  for (const file of ['dist/bundle/main.js', 'dist/types/shared.d.ts']) {
     if (!fetched.has(file)) throw new Error(`the package lacks ${file}`);
   }
   await checkBundle(join(directory, 'git'));

@@ -13,9 +13,11 @@ const INPUTS = [
   'dist/adapters/level/index.js',
   'dist/jepsen-lite/index.js',
   'release/rollup.config.mjs',
+  'release/bundle/chunks.mjs',
+  'dist/src/index.d.ts',
   'package-lock.json',
 ];
-const LAST_WRITTEN = 'dist/bundle/check/main.js';
+const LAST_WRITTEN = 'dist/bundle/.whole';
 const BUNDLE = ['dist/bundle/index.js', 'dist/bundle/main.js', LAST_WRITTEN];
 
 /** Whether the build keeps a bundle. `change` gets a checkout in which the bundle is current. */

@@ -76,7 +76,7 @@ function currentFrames(): readonly Frame[] {
 }
 
 function isOfWatch({ file }: Frame): boolean {
-  return file.includes('/jepsen-lite/explain/ambient/');
+  return file.includes('/jepsen-lite/explain/ambient/') || file.endsWith('/bundle/ambient.js');
 }
 
 function isOfHoldfast({ file }: Frame): boolean {

@@ -1,0 +1,52 @@
+/** What a program loads from the bundle. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { MODULE_MARK } from '../../jepsen-lite/mutants/bundled-modules.ts';
+import { WITH_BUNDLE } from '../support/bundle.ts';
+import { freePorts } from '../support/ports.ts';
+
+/** Returns the texts of an entry, and of all files that it imports statically. */
+function loadedBy(entry: string): string[] {
+  const names = new Set([entry]);
+  const texts: string[] = [];
+  for (const name of names) {
+    const text = readFileSync(`dist/bundle/${name}`, 'utf8');
+    texts.push(text);
+    for (const [, next] of text.matchAll(/^(?:im|ex)port .*'\.\/(.*)';$/gm)) names.add(next!);
+  }
+  return texts;
+}
+
+const BUDGETS = [
+  { entry: 'index.js', files: 12, bytes: 3e6, unused: 'src/gateways|src/cli|jepsen-lite' },
+  { entry: 'client.js', files: 9, bytes: 1.2e6, unused: 'src/raft|src/node|src/server|src/cli' },
+  { entry: 'main.js', files: 12, bytes: 0.6e6, unused: 'zod|src/raft|src/server|jepsen-lite' },
+];
+
+for (const { entry, files, bytes, unused } of BUDGETS) {
+  test(`${entry} loads a few files, with one byte per character`, WITH_BUNDLE, () => {
+    const texts = loadedBy(entry);
+    const code = texts.join('');
+    assert.ok(texts.length <= files, `${texts.length} files`);
+    assert.ok(code.length <= bytes, `${code.length} bytes`);
+    assert.equal(Buffer.byteLength(code), code.length);
+    assert.ok(code.includes(`${MODULE_MARK}src/base/`));
+    assert.deepEqual(code.match(new RegExp(`^${MODULE_MARK}(${unused})\\b.*`, 'gm')), null);
+  });
+}
+
+test('a replica loads the modules of Node.js when it uses them', WITH_BUNDLE, async () => {
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const program = `const names = ['crypto', 'dns/promises', 'http', 'tls', 'v8'];
+    const isLoaded = (name) => process.moduleLoadList.includes('NativeModule ' + name);
+    const { Holdfast } = await import('holdfast');
+    const imported = names.filter(isLoaded);
+    await Holdfast.service('a', { discover: ['${listen}'], listen: '${listen}', log() {} }).start();
+    console.log(JSON.stringify({ imported, started: names.filter(isLoaded) }));
+    process.exit();`;
+  const options = { input: program, encoding: 'utf8', timeout: 60_000 } as const;
+  const output = execFileSync(process.execPath, ['--input-type=module'], options);
+  assert.deepEqual(JSON.parse(output), { imported: [], started: ['crypto', 'v8'] });
+});
