@@ -21,7 +21,7 @@ export interface BenchOptions {
   readonly inFlight: readonly number[] | undefined;
   /** Whether to measure etcd in the same rounds. */
   readonly etcd: boolean;
-  /** Whether to measure BullMQ beside jobs. */
+  /** Whether to measure BullMQ beside jobs and the footprint. */
   readonly bullMq: boolean;
   /** The release or commit to measure in the same rounds; `release` is the last one. */
   readonly earlier: string | undefined;
@@ -74,6 +74,7 @@ const EARLIER_ROWS = 'put,get,locks,etcd-put';
 /** The families that can measure an earlier build. */
 const COMPARABLE_ROWS = [
   ...EARLIER_ROWS.split(','),
+  'footprint',
   'with-lock',
   'distant-lock',
   'mixed',

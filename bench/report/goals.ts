@@ -8,7 +8,7 @@ export interface Goal {
   readonly goal: number;
   /** Which way is better. */
   readonly better: 'more' | 'less';
-  readonly unit: 'x' | '/s' | 'ms';
+  readonly unit: 'x' | '/s' | 'ms' | ' MB' | '';
   /** Undefined if the rows that it needs were not measured. */
   readonly measured: (rows: readonly Row[]) => number | undefined;
   /** Returns the row of etcd, if the goal is a ratio to that. */
@@ -82,8 +82,35 @@ function growth(where: string, must: number, goal: number, measured: Goal['measu
   return atMost(`cost of a put ${where}, 10^6 keys against 10^3`, must, goal, 'x', measured);
 }
 
+function footprintGoals(): Goal[] {
+  const ours = { family: 'footprint', contestant: 'holdfast' };
+  const against = (contestant: string, figure: string): Goal['measured'] =>
+    ratioOf(ours, { ...ours, contestant }, figure);
+  return [
+    atMost('files of the package', 600, 300, '', figureOf(ours, 'files')),
+    atMost('size of the package', 10, 6, ' MB', figureOf(ours, 'packageMb')),
+    atMost('files that tsc loads for the import', 150, 20, '', figureOf(ours, 'typeFiles')),
+    atMost(
+      'processor time of the import, against BullMQ',
+      1,
+      0.5,
+      'x',
+      against('bullmq', 'importMs'),
+    ),
+    atMost(
+      'processor time until ready, against 0.5.0',
+      0.75,
+      0.5,
+      'x',
+      against('holdfast 0.5.0', 'readyMs'),
+    ),
+    atMost('memory of an idle replica', 32, 20, ' MB', figureOf(ours, 'idleMb')),
+  ];
+}
+
 export const GOALS: readonly Goal[] = [
   ...COMPARISONS.flatMap(againstEtcd),
+  ...footprintGoals(),
   inProcess('counter', 200_000, 600_000),
   inProcess('registry', 120_000, 250_000),
   growth(

@@ -9,6 +9,7 @@ import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
 import { failover } from './failover.ts';
 import type { Family } from './family.ts';
+import { footprint } from './footprint.ts';
 import { idle, idleAged } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
 import { jobKeys, jobs } from './jobs.ts';
@@ -35,6 +36,7 @@ export const FAMILIES: readonly Family[] = [
   locks,
   withLock,
   cold,
+  footprint,
   idle,
   idleAged,
   large,
