@@ -81,9 +81,9 @@ function licenses({ moduleIds }) {
 function withBundledPaths(code, id) {
   return code.replace(/(?<=new URL\(')[^']+(?=', import\.meta\.url\))/g, (path) => {
     const file = join(dirname(id), path);
+    if (path.endsWith('/')) return `${pathFrom(OUTPUT, file) || '.'}/`;
     // An example in a comment or message names no file.
     if (!existsSync(file)) return path;
-    if (path.endsWith('/')) return `${pathFrom(OUTPUT, file) || '.'}/`;
     if (!isOwn(file)) return pathFrom(OUTPUT, file);
     if (PROGRAMS.includes(ownPath(file))) return basename(file);
     throw new Error(`${ownPath(id)} names ${path}: add that to PROGRAMS`);
