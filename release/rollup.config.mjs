@@ -69,12 +69,12 @@ const REPLACED = {
 const isOwn = (id) => id.startsWith(built(''));
 const ownPath = (id) => pathFrom(built(''), id);
 const packageOf = (id) => JOINED.find((name) => id.includes(join('node_modules', name, '/')));
+const licenseOf = (name) => readFileSync(built(`../node_modules/${name}/LICENSE`), 'utf8');
 
 /** The licenses of bundled packages require a copy of their text. */
 function licenses({ moduleIds }) {
-  const textOf = (name) => readFileSync(built(`../node_modules/${name}/LICENSE`), 'utf8');
   const names = JOINED.filter((name) => moduleIds.some((id) => packageOf(id) === name));
-  return names.map((name) => `/*! This file contains ${name}.\n\n${textOf(name)}*/`).join('\n');
+  return names.map((name) => `/*! This file contains ${name}.\n\n${licenseOf(name)}*/`).join('\n');
 }
 
 /** Rewrites the paths that a module gives relative to itself. */
