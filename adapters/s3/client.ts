@@ -23,7 +23,8 @@ export async function loadSdk(name = '@aws-sdk/client-s3'): Promise<Sdk> {
     const reason: string = Object(cause).code ?? messageOf(cause);
     const text =
       `s3:// needs Amazon's client: run \`npm install ${name}\`. A bundled program also passes ` +
-      `s3Storage(address) of 'holdfast/adapters/s3' as \`backups\` (${reason})`;
+      `s3Storage(address) of 'holdfast/adapters/s3' as \`backups\`, if HOLDFAST_BACKUPS has an ` +
+      `address: see docs/reference/backup-storage.md (${reason})`;
     throw new HoldfastError('wrong-driver', text, { cause });
   }
 }

@@ -15,7 +15,9 @@ const search = {
     // These functions are sent to the browser as text, so they can use nothing around them.
     options: {
       processTerm: (word) =>
-        /^(an?|the|in|of|to|with|and|how|do|i)$/i.test(word) ? null : word.toLowerCase(),
+        /^(an?|the|in|of|to|with|and|how|do|i)$/i.test(word)
+          ? null
+          : word.toLowerCase().replace(/^(next|node)js$/, '$1'),
     },
     searchOptions: {
       boostDocument: (id) => (id.includes('/developers/') ? 3 : id.includes('/operators/') ? 2 : 1),

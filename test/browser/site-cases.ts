@@ -89,6 +89,8 @@ test('the first result of a search is the page for the task', () =>
   onSite(WIDE, async (page) => {
     for (const [words, name, title] of [
       ['job in Next.js', 'nextjs', 'Next.js'],
+      ['mutex', 'locks', 'Use locks'],
+      ['nextjs', 'nextjs', 'Next.js'],
       ['debounce', 'debounce', 'Debounce'],
       ['payment lock', 'locks', 'Use locks'],
       ['unit test', 'testing', 'Unit test'],

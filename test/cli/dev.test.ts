@@ -49,3 +49,12 @@ test('[SHUTDOWN-11] Ctrl-C stops three nodes without a warning', async () => {
   assert.doesNotMatch(stopping, / (warn|error) /);
   assert.equal(code, 0);
 });
+
+test('status leaves the unused ports of a local range out of its table', async () => {
+  const { dev, port } = await startDev();
+  const { stdout } = await runCli(['status', '--discover', `local:${port}-${Number(port) + 2}`]);
+  dev.kill('SIGINT');
+  await dev.result;
+  assert.match(stdout, /leader/);
+  assert.doesNotMatch(stdout, /unreachable/);
+});

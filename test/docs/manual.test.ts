@@ -109,7 +109,7 @@ test('programs of the manual that are run in one folder have separate data', () 
 });
 
 const shown = blocks.flatMap((output, i) => {
-  const program = blocks[i - 1];
+  const program = blocks.slice(0, i).findLast(({ language }) => language !== 'ini');
   const isOutput = output.language === 'text' && output.caption.endsWith('prints:');
   return isOutput && program?.language === 'js' && program.page === output.page
     ? [{ program, output }]

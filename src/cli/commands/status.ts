@@ -221,6 +221,13 @@ function statusTable(endpoints: readonly StatusRow[]): string {
   );
 }
 
+/** A range of local ports has more of them than replicas. */
+function withoutUnusedPorts(rows: readonly StatusRow[], discover: unknown): readonly StatusRow[] {
+  if (typeof discover !== 'string' || !discover.startsWith('local:')) return rows;
+  const used = rows.filter(({ id, error }) => id !== undefined || !error?.includes('ECONNREFUSED'));
+  return used.length > 0 ? used : rows;
+}
+
 /**
  * Prints the table. The warnings of replicas and the errors of migrations then follow on stderr,
  * since a table cell truncates them.
@@ -284,7 +291,7 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
           ? await settledRows(target, all)
           : await readyRows(target, all, durationOption('--wait', wait), noteOf);
       if (options.format === 'json') printJson(statuses.map(statusJson));
-      else printTable(statuses);
+      else printTable(withoutUnusedPorts(statuses, options.discover));
       checkAnyResponded(statuses);
       for (const text of all ? [] : clusterConflictIn(statuses)) {
         process.stderr.write(`warning: ${oneLine(text)}\n`);
