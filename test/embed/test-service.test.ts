@@ -101,6 +101,8 @@ test("[SERVICE-8] it takes over a program's own service, and opens nothing", asy
   await own.start();
   await node.advance('3d');
   assert.equal((await own.registry.get('reports'))?.text(), '3');
+  const ttls = (await own.registry.sessions()).map(({ ttlMs }) => ttlMs);
+  assert.deepEqual(ttls, [86_400_000, 86_400_000]);
   assert.equal(process.listenerCount('SIGTERM'), listeners);
   await own.stop();
   assert.throws(() => testService(own), /has stopped/);

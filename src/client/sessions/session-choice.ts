@@ -45,7 +45,6 @@ export const MAX_LABEL_LENGTH = 256;
  * failed with `overloaded`.
  */
 const FULL_PAUSE_MS = 1_000;
-const NO_METADATA = new Uint8Array(0);
 
 /** Opens sessions, and chooses the session in which a command is sent. */
 export class SessionChoice implements ClientSessions {
@@ -54,7 +53,6 @@ export class SessionChoice implements ClientSessions {
   readonly #renewals: Renewals;
   readonly #lock: LockCall;
   readonly #own: OwnSession;
-  readonly #ownRequest: SessionRequest;
   #fullUntilMs = -Infinity;
 
   constructor(calls: RegistryCalls, lock: LockCall) {
@@ -67,16 +65,7 @@ export class SessionChoice implements ClientSessions {
     link.onRestore?.(() => {
       for (const session of this.#clock.leases()) session.lostInRestore();
     });
-    const label = utf8ToByteString('holdfast client');
     const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
-    // The registry's own session sets `trapExits`. Otherwise the removal of one linked table entry
-    // would end the session and everything it owns, although the user never chose to use a session.
-    this.#ownRequest = {
-      label,
-      metadata: NO_METADATA,
-      trapExits: true,
-      ttlMs: settings.sessionTtlMs,
-    };
     const open = (): Promise<ClientSession> => this.#open(this.#ownRequest, true, { timeout });
     this.#own = new OwnSession(open, environment);
   }
@@ -134,6 +123,14 @@ export class SessionChoice implements ClientSessions {
       this.#fullUntilMs = environment.now() + FULL_PAUSE_MS;
       return NO_SESSION;
     }
+  }
+
+  /**
+   * The registry's own session sets `trapExits`. Otherwise the removal of one linked table entry
+   * would end the session and everything it owns, although the user never chose to use a session.
+   */
+  get #ownRequest(): SessionRequest {
+    return this.#requestOf({ label: 'holdfast client', trapExits: true });
   }
 
   #relyOn(own: ClientSession): ClientSession {
