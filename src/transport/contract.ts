@@ -111,6 +111,8 @@ export interface PeerIdentity extends Credentials {
   readonly start?: StartIdentity;
   /** The node's memory for the replicated state. Absent if it has no limit, as in release 0.1.0. */
   readonly stateBudget?: StateBudget | undefined;
+  /** A lower budget in the heap, which holds only while this process runs with a full one. */
+  readonly heapCapBytes?: number | undefined;
   /** The log entries that the node is configured to skip; absent if there are none. */
   readonly skips?: SkipIdentity | undefined;
 }

@@ -41,6 +41,7 @@ const Field = {
   electionTimeoutMs: 28,
   givenSkips: 32,
   pendingSkips: 33,
+  heapCap: 34,
 } as const;
 
 /** Encodes an identity in the format of `version`, the connection's protocol version. */
@@ -74,6 +75,7 @@ export function encodeIdentity(
     fields.text(Field.givenSkips, skips.given.join(','));
     fields.text(Field.pendingSkips, skips.pending.join(','));
   }
+  if (identity.heapCapBytes !== undefined) fields.number(Field.heapCap, identity.heapCapBytes);
   return fields.finish();
 }
 
@@ -126,6 +128,7 @@ export function decodeIdentity(
     ...(fields.has(Field.startId) ? { start: readStart(fields) } : {}),
     ...(fields.has(Field.stateHeapBytes) ? { stateBudget: readStateBudget(fields) } : {}),
     ...(fields.has(Field.givenSkips) ? { skips: readSkips(fields) } : {}),
+    ...(fields.has(Field.heapCap) ? { heapCapBytes: fields.number(Field.heapCap) } : {}),
   };
 }
 

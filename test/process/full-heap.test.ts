@@ -41,7 +41,13 @@ test('[SRV-920] a follower with a full heap stops growth, but no lock or delete'
   await registry.delete('0'.repeat(200));
 
   await ask('free');
-  await until('the former limit', () => node.status().state!.limitBytes > 50 * 2 ** 20);
-  await put();
+  const isCapped = () => node.status().state!.limitBytes < 50 * 2 ** 20;
+  await until('the former limit', () => !isCapped());
+  await until('that limit in the log', () => put().then(Boolean, () => false));
   assert.equal(node.status().term, term);
+
+  await ask('load');
+  await until('another cap', isCapped);
+  child.kill('SIGKILL');
+  await until('the cap has ended with its process', () => !isCapped());
 });

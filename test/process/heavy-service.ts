@@ -2,7 +2,8 @@
 import { Holdfast, MemoryLogStore, type RegistryNodeOptions } from 'holdfast';
 
 process.once('disconnect', () => process.exit());
-const catalogue = Array.from({ length: 700 }, () => Array<number>(13_107).fill(0.5));
+const tenths = (length: number) => Array.from({ length }, () => Array<number>(13_107).fill(0.5));
+const catalogue = tenths(700);
 const lines: string[] = [];
 const node = await Holdfast.start({
   ...(JSON.parse(process.argv[2]!) as RegistryNodeOptions),
@@ -11,8 +12,8 @@ const node = await Holdfast.start({
 });
 process.on('message', (wish) => {
   process.send!(JSON.stringify([lines, node.metrics()]));
-  if (wish !== 'free') return;
-  catalogue.length = 0;
-  gc!();
+  if (wish === 'free') catalogue.length = 0;
+  if (wish === 'load') catalogue.push(...tenths(780));
+  if (wish !== 'report') gc!();
 });
 process.send!('started');

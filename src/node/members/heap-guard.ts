@@ -21,10 +21,15 @@ export function nextPhase(phase: HeapPhase, heap: HeapUse, stateBytes: number): 
   return { type: 'capped', capBytes: Math.floor(stateBytes) };
 }
 
+export function capped(budget: StateBudget, capBytes: number = Infinity): StateBudget {
+  return capBytes < budget.heapBytes ? { ...budget, heapBytes: capBytes } : budget;
+}
+
 export class HeapGuard {
   readonly #options: NodeOptions;
   #phase: HeapPhase = { type: 'roomy' };
-  #announcedCap: number | undefined;
+  /** What every connection reports, so that all peers know the same cap. */
+  announcedCap: number | undefined;
   #measured: HeapUse | undefined;
   /** The live heap without the state. Collections are rare, but the state's size is known. */
   #otherBytes = 0;
@@ -37,8 +42,7 @@ export class HeapGuard {
 
   get budget(): StateBudget | undefined {
     const { stateBudget: budget } = this.#options;
-    const { capBytes = Infinity } = this.#phase;
-    return budget && capBytes < budget.heapBytes ? { ...budget, heapBytes: capBytes } : budget;
+    return budget && capped(budget, this.#phase.capBytes);
   }
 
   check(isLeader: boolean, isRestoring: boolean): void {
@@ -57,8 +61,8 @@ export class HeapGuard {
       environment.log(isRoomy ? 'info' : 'warn', textOf(phase, heap));
     [this.#phase, this.fullHeap] = [phase, isRoomy ? undefined : heap];
     // Announcing a budget reopens connections. Only the leader acts on it, and knows its own.
-    if (isLeader || phase.capBytes === this.#announcedCap) return;
-    this.#announcedCap = phase.capBytes;
+    if (isLeader || phase.capBytes === this.announcedCap) return;
+    this.announcedCap = phase.capBytes;
     transport.identityChanged();
   }
 }

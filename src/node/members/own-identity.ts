@@ -117,7 +117,8 @@ export class OwnIdentity {
       founding: this.#hooks.bootstrap(),
       release: this.release,
       start: this.#startFor(listener),
-      stateBudget: this.heap.budget,
+      stateBudget: this.#options.stateBudget,
+      heapCapBytes: this.heap.announcedCap,
       skips: this.skips,
     };
   }

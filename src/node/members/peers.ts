@@ -13,6 +13,7 @@ import { bootstrapText } from '../bootstrap/shared-settings.ts';
 import { KnownMembers } from './known-members.ts';
 import { KnownPositions } from './known-positions.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
+import { capped } from './heap-guard.ts';
 import { PeerAddresses } from './peer-addresses.ts';
 
 const REPLIES: ReadonlySet<PeerMessage['type']> = new Set([
@@ -137,7 +138,9 @@ export class Peers {
     if (own !== undefined) yield { id: this.#options.id, budget: own };
     const membership = this.#membership();
     for (const [id, budget] of this.#budgets) {
-      if (membership !== undefined && isMember(membership, id)) yield { id, budget };
+      if (membership === undefined || !isMember(membership, id)) continue;
+      const capBytes = this.isSilent(id) ? undefined : this.#connected.get(id)?.heapCapBytes;
+      yield { id, budget: capped(budget, capBytes) };
     }
   }
 
