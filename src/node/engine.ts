@@ -1,6 +1,6 @@
 /** Creates and connects the components of a node that takes part in a cluster. */
 import type { HoldfastError, Outcome } from '../base/index.ts';
-import { NO_INDEX, NO_TERM } from '../raft/index.ts';
+import { levelOf, NO_INDEX, NO_TERM } from '../raft/index.ts';
 import type { Entry, LogIndex, NodeId, Raft, SnapshotMeta, Term } from '../raft/index.ts';
 import { Applier } from './apply/applier.ts';
 import { Autopilot } from './autopilot/autopilot.ts';
@@ -140,7 +140,7 @@ export class Engine {
       }),
     );
     this.proposals = this.#part(new Proposals(runtime, raft, stamp, unavailable));
-    this.#part({ tick: () => peers.heap.check(raft.role === 'leader', !!this.applier.restored) });
+    this.#part({ tick: () => this.#checkHeap() });
     this.capacity = this.#part(this.#createCapacity());
     this.delay = new CommitDelay(runtime, () => this.health.averageWriteMs);
     this.reads = this.#part(new Reads(runtime, raft, unavailable));
@@ -235,6 +235,11 @@ export class Engine {
     const { options, raft, peers } = this.context;
     if (options.autopilot === undefined) return undefined;
     return this.#part(new Autopilot(options, options.autopilot, raft, peers, stamp));
+  }
+
+  #checkHeap(): void {
+    const { role, membership } = this.raft;
+    this.context.peers.heap.check(role === 'leader', !!this.applier.restored, levelOf(membership));
   }
 
   #createCapacity(): StateCapacity {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { NodeOptions } from '../../src/node/index.ts';
 import { HeapGuard } from '../../src/node/members/heap-guard.ts';
 
-function guarded(maxStateBytes = Infinity) {
+function guarded(maxStateBytes = Infinity, level = 6) {
   const memory = { heapBytes: 0 };
   const events: string[] = [];
   let live: object | undefined;
@@ -12,13 +12,13 @@ function guarded(maxStateBytes = Infinity) {
     stateBudget: { heapBytes: 45, totalBytes: 1000 },
     settings: { maxStateBytes },
     stateMachine: { memory },
-    environment: { liveHeap: () => live, log: (level: string) => events.push(level) },
+    environment: { liveHeap: () => live, log: (kind: string) => events.push(kind) },
     transport: { identityChanged: () => events.push('announce') },
   } as unknown as NodeOptions);
   return (state: number, collected?: number, role?: 'leader' | 'restoring'): string => {
     memory.heapBytes = state;
     if (collected !== undefined) live = { usedBytes: collected, limitBytes: 100 };
-    guard.check(role === 'leader', role === 'restoring');
+    guard.check(role === 'leader', role === 'restoring', level);
     return [guard.budget!.heapBytes, ...events.splice(0)].join(' ');
   };
 }
@@ -31,10 +31,11 @@ test('[SRV-920] a state that fills the heap is capped, also between two collecti
   );
 });
 
-test('[SRV-920] with a small state, or with maxStateBytes, a node only warns', () => {
+test('[SRV-920] with a small state, maxStateBytes or level 5, a node only warns', () => {
   const step = guarded();
   assert.deepEqual([step(1, 90), step(4), step(5)], ['45 warn', '45', '5 warn announce']);
   assert.equal(guarded(45)(30, 90), '45 warn');
+  assert.equal(guarded(Infinity, 5)(30, 90), '45 warn');
 });
 
 test('[SRV-920] a restore does not count, and a leader keeps its connections', () => {

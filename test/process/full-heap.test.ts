@@ -38,6 +38,9 @@ test('[SRV-920] a follower with a full heap stops growth, but no lock or delete'
   assert.match(report, /the heap is nearly full: \d+ of 128 MiB .* state-full/);
   assert.match(report, /"value":1,"labels":{"limit":"heap"}/);
   for (let i = 0; i < 20; i++) await registry.lock(`lock${i}`);
+  const leadership = await registry.election('first').campaign('a');
+  await assert.rejects(leadership.proclaim('more'), { code: 'state-full' });
+  await leadership.resign();
   await registry.delete('0'.repeat(200));
 
   await ask('free');

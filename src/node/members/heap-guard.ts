@@ -1,5 +1,5 @@
 /** Warns of a nearly full heap, and lowers this node's budget so that the state cannot grow. */
-import { MIB } from '../../base/index.ts';
+import { MIB, supports } from '../../base/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 import type { HeapUse, NodeOptions } from '../runtime/contract.ts';
 
@@ -45,7 +45,7 @@ export class HeapGuard {
     return budget && capped(budget, this.#phase.capBytes);
   }
 
-  check(isLeader: boolean, isRestoring: boolean): void {
+  check(isLeader: boolean, isRestoring: boolean, level: number): void {
     const { environment, stateMachine, settings, transport } = this.#options;
     const [before, measured] = [this.#measured, environment.liveHeap?.()];
     this.#measured = measured;
@@ -54,7 +54,9 @@ export class HeapGuard {
     const stateBytes = stateMachine.memory?.heapBytes ?? 0;
     if (measured !== before) this.#otherBytes = measured.usedBytes - stateBytes;
     const heap = { ...measured, usedBytes: Math.ceil(this.#otherBytes + stateBytes) };
-    const mayCap = this.budget !== undefined && !Number.isFinite(settings.maxStateBytes);
+    const isAutomatic = this.budget !== undefined && !Number.isFinite(settings.maxStateBytes);
+    // At an earlier level a cap would stop the locks too.
+    const mayCap = isAutomatic && supports(level, 'lockReserve');
     const phase = nextPhase(this.#phase, heap, mayCap ? stateBytes : 0);
     const isRoomy = phase.type === 'roomy';
     if (phase.type !== this.#phase.type)

@@ -47,11 +47,19 @@ export function fitsReserve(
   const { sessions, locks } = state.store;
   const fits = (count: number, eachBytes: number, share: number): boolean =>
     growthOf(state, command) <= eachBytes && (count + 1) * eachBytes <= share * limit;
-  if (command.type === 'lock' && supports(state.level, 'lockReserve'))
-    return fits(locks.entryCount, RESERVED_LOCK_BYTES, LOCK_RESERVE);
-  return (
-    command.type === 'openSession' && fits(sessions.size, RESERVED_SESSION_BYTES, SESSION_RESERVE)
-  );
+  if (command.type === 'openSession')
+    return fits(sessions.size, RESERVED_SESSION_BYTES, SESSION_RESERVE);
+  if (!supports(state.level, 'lockReserve')) return false;
+  const isOfLock = command.type === 'lock' || (command.type === 'txn' && proclaims(state, command));
+  return isOfLock && fits(locks.entryCount, RESERVED_LOCK_BYTES, LOCK_RESERVE);
+}
+
+/** Whether the winner of an election writes its first value. Its session has only the lock yet. */
+function proclaims({ store }: RegistryState, { success, failure }: TxnCommand): boolean {
+  const [put] = success;
+  if (success.length + failure.length !== 1 || put?.type !== 'put' || !put.ephemeral) return false;
+  const holder = store.locks.holder(put.key);
+  return holder !== undefined && store.sessions.get(holder.session)?.keys.length === 1;
 }
 
 /** The share of the memory limit up to which the command may let the state grow. */
