@@ -48,8 +48,6 @@ async function serve(project, line) {
   return server;
 }
 
-const inProduction = (line, variables = '') => `HOLDFAST_DATA=data ${variables} ${line}`;
-
 /** Asserts that the job goes on, in this version, and that the screen shows nothing else. */
 async function assertOnlyRuns(server, version) {
   await server.prints(/report v\d ends/);
@@ -100,8 +98,8 @@ async function checkBuild(project, { dev, build }) {
 }
 
 async function checkLock(project, line) {
-  const first = await serve(project, inProduction(line, 'IMPORT_MS=4000'));
-  const second = await project.start(inProduction(line));
+  const first = await serve(project, `IMPORT_MS=4000 ${line}`);
+  const second = await project.start(line);
   await second.loadPage();
   assert.ok((await second.request('POST', '/import')) < 300, second.output);
   const importing = first.request('POST', '/import');
@@ -119,7 +117,7 @@ async function checkLock(project, line) {
 
 /** Sends SIGTERM during a job, and resolves to the server once it has ended. */
 async function stopDuringJob(project, line) {
-  const server = await serve(project, inProduction(line, 'REPORT_MS=2000'));
+  const server = await serve(project, `REPORT_MS=2000 ${line}`);
   server.signal('SIGTERM');
   await server.ended();
   return server;

@@ -44,7 +44,8 @@ export class Project {
     }
     for (const [name, content] of Object.entries(files)) this.append(name, content);
     this.append('package.json', { name: 'shop', private: true, ...manifest });
-    this.production = start(blocks.findLast(({ language }) => language === 'sh').text.trim());
+    const command = blocks.findLast(({ language }) => language === 'sh').text.trim();
+    this.production = start(command.replace('/var/lib/shop', 'data'));
   }
 
   append(name, content) {
