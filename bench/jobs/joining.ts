@@ -1,9 +1,8 @@
 /** Runs jobs in a cluster of one, then measures the start of a new replica in another process. */
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
+import { freeAddresses } from '../../test/support/ports.ts';
 import { runProgram } from '../run-program.ts';
 
 export interface JoiningSpec {
@@ -17,15 +16,7 @@ const CALLERS = 500;
 const spec = JSON.parse(process.argv[2]!) as JoiningSpec;
 const { Holdfast, MemoryLogStore }: typeof Library = await import(pathToFileURL(spec.library).href);
 
-async function freeAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return `127.0.0.1:${port}`;
-}
-
-const addresses = spec.addresses ?? [await freeAddress()];
+const addresses = spec.addresses ?? (await freeAddresses(1));
 const node = await Holdfast.start({
   discover: () => addresses,
   listen: addresses.at(-1)!,
@@ -44,7 +35,7 @@ async function ageAndJoin(): Promise<unknown> {
   await Promise.all(Array.from({ length: CALLERS }, add));
   const isDone = async (): Promise<boolean> => done >= added && !(await node.jobs.list()).length;
   while (!(await isDone())) await sleep(100);
-  addresses.push(await freeAddress());
+  addresses.push(...(await freeAddresses(1)));
   return runProgram(fileURLToPath(import.meta.url), { ...spec, addresses });
 }
 

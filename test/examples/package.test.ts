@@ -18,6 +18,8 @@ interface Manifest {
 const manifest: Manifest = JSON.parse(readFileSync('package.json', 'utf8'));
 const IMPORT = /^(?:import|export)\b[^;'"]*?\bfrom '([^']+)'|\bimport\('([^']+)'\)/gm;
 const ADAPTER = /^dist\/bundle\/(sqlite|level|s3)(-medium)?\.js$/;
+const codeOf = (path: string) =>
+  readFileSync(path, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
 let packed = new Set<string>();
 
 /** The package of `name/entry` or `@scope/name/entry`. */
@@ -63,7 +65,7 @@ test('every import of a packed module is packed too, or a dependency', WITH_BUND
   let imports = 0;
   for (const path of packed) {
     if (!/\.(js|d\.ts)$/.test(path)) continue;
-    const code = readFileSync(path, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
+    const code = codeOf(path);
     for (const [, fixed, loaded] of code.matchAll(IMPORT)) {
       const specifier = fixed ?? loaded ?? '';
       imports++;
@@ -82,7 +84,7 @@ test('every import of a packed module is packed too, or a dependency', WITH_BUND
 test('the library has no import.meta, which Jest cannot turn into CommonJS', () => {
   const reached = new Set(['dist/src/with-gateways.js', 'dist/bundle/with-gateways.js']);
   for (const path of reached) {
-    const code = readFileSync(path, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
+    const code = codeOf(path);
     assert.ok(!code.replaceAll(/"[^"\n]*"/g, '').includes('import.meta'), path);
     for (const [, fixed] of code.matchAll(IMPORT))
       if (fixed?.startsWith('.')) reached.add(join(path, '..', fixed));

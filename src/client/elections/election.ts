@@ -1,5 +1,5 @@
 /** Leader election, built on a lock and the key of the same name. */
-import { type ErrorCode, HoldfastError, type Outcome, SharedCall } from '../../base/index.ts';
+import { HoldfastError, type Outcome, SharedCall } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { compare } from '../transactions/compares.ts';
@@ -197,7 +197,7 @@ class LeadershipHandle implements Leadership {
         const limits = { ...timeoutOf(options), ...(signal && { signal }), session };
         // A session needs no permission to release its lock, and a value without it has no effect.
         await resigning.commit(limits).catch((error: unknown) => {
-          if (!isOneOf(error, 'denied')) throw error;
+          if (!(error instanceof HoldfastError) || error.code !== 'denied') throw error;
         });
       }
       await this.#lock.unlock(options).catch(throwAsUnknown);
@@ -245,8 +245,4 @@ class LeadershipHandle implements Leadership {
 
 function timeoutOf({ timeout }: CallOptions): CallOptions {
   return timeout === undefined ? {} : { timeout };
-}
-
-function isOneOf(error: unknown, ...codes: ErrorCode[]): boolean {
-  return error instanceof HoldfastError && codes.includes(error.code);
 }

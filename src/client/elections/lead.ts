@@ -6,13 +6,12 @@ import type { Election, Leadership, LeadFunction, LeadOptions } from '../api/ele
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import { registryClosed } from '../link/errors.ts';
+import { FUNCTIONS_MS } from '../locks/lock-calls.ts';
 import { PendingWork } from '../time/pending-work.ts';
 import { pause, sharedController } from '../time/waiting.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeValue } from '../values/records.ts';
 
-/** How long `close` waits for the functions, as for those of `withLock`. */
-const FUNCTIONS_MS = 2_000;
 /** The pause between two leaderships, so that a function that fails at once loads no cluster. */
 const PAUSE_MS = 250;
 /** Errors that report the loss of a session or a lock, or a full cluster. */

@@ -29,8 +29,8 @@ import { type Origin, Warnings } from './warnings.ts';
 const RELEASE_MS = 500;
 /** A function of `withLock` that runs this long before its first `await` counts as blocking. */
 const BLOCKING_MS = 20;
-/** How long `close` waits for the functions of `withLock`, after it has aborted their signals. */
-const FUNCTIONS_MS = 2_000;
+/** How long `close` waits for the functions of `withLock` and `lead`, once it has aborted them. */
+export const FUNCTIONS_MS = 2_000;
 /** How long `close` waits for the cluster to release locks. The others are left to expire. */
 const RELEASES_MS = 1_000;
 

@@ -66,10 +66,13 @@ export function* encodeTxnResult(
   return writer.finish();
 }
 
+function withoutOpened(result: Uint8Array): Uint8Array {
+  return result[VERSION_BYTES] === OPENED ? splitOpened(result)!.result : result;
+}
+
 /** Whether an encoded result is an error, without decoding it. */
 export function isRejection(result: Uint8Array): boolean {
-  const own = result[VERSION_BYTES] === OPENED ? splitOpened(result)!.result : result;
-  return own[VERSION_BYTES] === Tag.error;
+  return withoutOpened(result)[VERSION_BYTES] === Tag.error;
 }
 
 /** Returns the id of the session that an encoded result reports as opened, if any. */
@@ -81,7 +84,7 @@ export function openedIn(result: Uint8Array): SessionId | undefined {
 
 /** The revision in an encoded result that is not an error, without decoding the rest. */
 export function revisionIn(result: Uint8Array): Revision {
-  const reader = openReader(splitOpened(result)?.result ?? result, 'result');
+  const reader = openReader(withoutOpened(result), 'result');
   reader.u8();
   return reader.varint() as Revision;
 }
@@ -181,8 +184,7 @@ function readWritten(reader: ByteReader, revision: Revision, sent?: SentCommand)
  * command: see `splitOpened`.
  */
 export function decodeResult(bytes: Uint8Array, sent?: SentCommand): RegistryResult {
-  const own = bytes[VERSION_BYTES] === OPENED ? splitOpened(bytes)!.result : bytes;
-  const reader = openReader(own, 'result');
+  const reader = openReader(withoutOpened(bytes), 'result');
   const result = readBody(reader, reader.u8(), sent);
   reader.end();
   return result;
