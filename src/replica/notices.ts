@@ -16,6 +16,8 @@ export class Notices {
   /** When each kind of line was last logged. */
   readonly #loggedAt = new Map<string, number>();
   #other = { text: '', atMs: -Infinity };
+  /** Since when the exit waits for the hand-over alone, and no longer for the program's drain. */
+  #waitsSinceMs: number | undefined;
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -52,8 +54,10 @@ export class Notices {
     this.#log('lacksLeader', WAITS_AGAIN_MS, 'warn', line);
   }
 
-  handsOver(passedMs: number, forMs: number): void {
-    if (passedMs < HAND_OVER_WARN_MS) return;
+  handsOver(forMs: number): void {
+    const nowMs = this.#environment.now();
+    this.#waitsSinceMs ??= nowMs;
+    if (nowMs - this.#waitsSinceMs < HAND_OVER_WARN_MS) return;
     const line =
       `stopping: waiting up to ${seconds(forMs)} (handOver) for a replacement, ` +
       'which is another replica that takes over the role of this one';

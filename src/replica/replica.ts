@@ -447,7 +447,7 @@ export class Replica {
     const limitMs = hasData ? withDataMs : Math.min(forMs, noticeMs);
     const wasAlone = closing === undefined && this.#hadOthersAtMs < sinceMs - LEFT_TOGETHER_MS;
     if (passedMs < limitMs && !this.#hasFixedLeader && !(wasAlone && this.#isAlone(sinceMs))) {
-      if (hasData && closing === undefined) this.#notices.handsOver(passedMs, forMs);
+      if (hasData && closing === undefined) this.#notices.handsOver(forMs);
       return;
     }
     if (hasData && closing?.step === 'sealed') this.#notices.finalBackupFailed();

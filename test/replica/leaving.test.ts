@@ -5,7 +5,8 @@ import type { Environment, RaftNode } from '../../src/node/index.ts';
 import { Replica } from '../../src/replica/index.ts';
 import type { Offer, OfferResult } from '../../src/transport/index.ts';
 
-test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async () => {
+async function member() {
+  const lines: string[] = [];
   let nowMs = 0;
   let tick: (() => void) | undefined;
   let respond: ((result: OfferResult) => void) | undefined;
@@ -15,7 +16,7 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
   const environment: Pick<Environment, 'now' | 'log' | 'setTimer' | 'newId'> = {
     newId: () => 'start',
     now: () => nowMs,
-    log: () => undefined,
+    log: (_level, line) => lines.push(line),
     setTimer: (_delayMs, callback) => {
       tick = callback;
       return () => undefined;
@@ -34,8 +35,8 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
       editStore: () => Promise.resolve(),
     },
   );
-  const hasStoppedAt = async (atMs: number): Promise<boolean> => {
-    respond!({ reason: 'it closed the connection', isRejected: true });
+  const hasStoppedAt = async (atMs: number, isRejected = true): Promise<boolean> => {
+    respond!({ reason: 'it closed the connection', isRejected });
     nowMs = atMs;
     tick!();
     await Promise.resolve();
@@ -45,6 +46,22 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
   // The node resumes once discovery has responded.
   await Promise.resolve();
   tick!();
+  return { replica, hasStoppedAt, lines };
+}
+
+test('[REPLICA-4] the time of a drain does not count as a wait for a replacement', async () => {
+  const { replica, hasStoppedAt, lines } = await member();
+  replica.announceLeaving(20_000);
+  await hasStoppedAt(5_000, false);
+  replica.leave(15_000);
+  await hasStoppedAt(5_200, false);
+  assert.doesNotMatch(lines.join(), /for a replacement/);
+  await hasStoppedAt(8_200, false);
+  assert.match(lines.join(), /for a replacement/);
+});
+
+test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async () => {
+  const { replica, hasStoppedAt } = await member();
   replica.leave(20_000);
   assert.equal(await hasStoppedAt(100), false);
   assert.equal(await hasStoppedAt(3_100), true);
