@@ -1,11 +1,11 @@
 /** Measures what the age of a cluster adds to the start of a new replica. */
 import { fileURLToPath } from 'node:url';
 import type { JoiningSpec } from '../jobs/joining.ts';
+import { measured } from '../package.ts';
 import { runProgram } from '../run-program.ts';
 import { contest, nameOfEarlier, stateless, type Family } from './family.ts';
 
 const PROGRAM = fileURLToPath(new URL('../jobs/joining.js', import.meta.url));
-const LIBRARY = fileURLToPath(new URL('../../src/index.js', import.meta.url));
 const POINT = { label: 'after 40,000 jobs', x: 40_000 };
 
 const start = (spec: JoiningSpec) => runProgram<{ cpuMs: number; readyMs: number }>(PROGRAM, spec);
@@ -29,7 +29,7 @@ export const joining: Family = {
   headline: 'cpuRatio',
   run(bench) {
     const { earlier } = bench;
-    const entrants = [entrant('memory', LIBRARY)];
+    const entrants = [entrant('memory', measured().library)];
     if (earlier) entrants.push(entrant(nameOfEarlier('memory', earlier.version), earlier.library));
     return contest(bench, 'joining', [POINT], entrants);
   },
