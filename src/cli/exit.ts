@@ -71,6 +71,8 @@ const USAGE_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 export const CHECK_NODES = 'check the endpoints, and that the nodes run';
+const NOBODY_AT_DEFAULT = 'ECONNREFUSED 127.0.0.1:7400';
+const FIND_SERVICE = 'to reach a service, set its HOLDFAST_DATA or HOLDFAST_DISCOVER here too';
 
 /** Advice appended to an error's message, by error code. */
 const ADVICE: Partial<Record<ErrorCode, string>> = {
@@ -158,5 +160,6 @@ function wordsOf(error: unknown): string {
   // The client library ends this message with a remedy that fits its reasons.
   const hasRemedy = error.message.startsWith('no endpoint reached');
   if (advice !== undefined && !hasRemedy && !error.message.endsWith(advice)) parts.push(advice);
+  if (error.message.includes(NOBODY_AT_DEFAULT)) parts.push(FIND_SERVICE);
   return parts.map((part) => part.replace(/[\s.]+$/, '')).join('; ');
 }
