@@ -97,6 +97,14 @@ async function checkBuild(project, { dev, build }) {
   server.assertQuiet();
 }
 
+async function checkPreview(project, { dev }) {
+  const server = await serve(project, dev.replace('dev', 'preview'));
+  assert.ok((await server.request('POST', '/import')) < 300, server.output);
+  server.signalGroup('SIGINT');
+  await server.ended();
+  server.assertQuiet();
+}
+
 async function checkLock(project, line) {
   const first = await serve(project, `IMPORT_MS=4000 ${line}`);
   const second = await project.start(line);
@@ -182,6 +190,8 @@ for (const name of positionals.length > 0 ? positionals : known) {
       test('.env counts, and a renamed job stops', () => checkRename(project, framework));
     if (framework.build !== undefined)
       test('a build beside the service disturbs nothing', () => checkBuild(project, framework));
+    if (name === 'sveltekit')
+      test('a preview needs no variable', () => checkPreview(project, framework));
     test('a lock in a route holds in two servers, and its request outlasts SIGTERM', () =>
       checkLock(project, project.production));
     test('a job finishes after SIGTERM', () => checkSigterm(project));

@@ -215,6 +215,18 @@ describe('the start and the end of a server', { concurrency: 2 }, () => {
     assert.match(await run(starts), /build of SvelteKit, so set HOLDFAST_DISCOVER/);
   });
 
+  test('[SERVICE-5] `vite preview` is production only where others can reach it', async (t) => {
+    const { run } = project(t);
+    const preview = (flags: string, variables = {}) =>
+      run(`process.argv.push('vite', 'preview', ${flags}); ${TRY_START} node.stop();`, {
+        NODE_ENV: 'production',
+        ...variables,
+      });
+    assert.doesNotMatch(await preview(''), /HOLDFAST_/);
+    assert.match(await preview("'--host'"), /so set HOLDFAST_DISCOVER/);
+    assert.match(await preview('', { DYNO: 'web.1' }), /so set HOLDFAST_DISCOVER/);
+  });
+
   test('[SHUTDOWN-21] cleanup follows drains, jobs and the final backup', async (t) => {
     const source = `import { readdirSync } from 'node:fs';
       node.afterShutdown(() => Promise.reject(new Error('a broken pool')));

@@ -7,12 +7,13 @@ import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
+import { withEnvFiles } from '../vite.ts';
 import type { HoldfastService, ServiceOptions } from './api.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
 import { Reloads, type Script } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
-import { isBuild, isTest, withEnvFiles, withVariables } from './variables.ts';
+import { isBuild, isTest, withVariables } from './variables.ts';
 
 /** Other copies of the package read this, so a later release may only add members. */
 interface Entry {

@@ -1,12 +1,12 @@
 /** Reads from the environment variables what a service's options leave open. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { parseEnv } from 'node:util';
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
 import { parseAddresses, parseDiscover } from '../../base/index.ts';
 import { parseSwitch } from '../../protocol/index.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
+import { isLocalPreview } from '../vite.ts';
 import type { ServiceOptions } from './api.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
@@ -89,22 +89,11 @@ export function withVariables(given: ServiceOptions, variables: Variables): Serv
   return { discover: 'local', insecure: false, ...options };
 }
 
-/** Adds our variables from the files that `vite dev` reads, but keeps out of `process.env`. */
-export function withEnvFiles(variables: Variables): Variables {
-  const isVite = /^vite(\.js)?$/.test(basename(process.argv[1] ?? ''));
-  if (!isVite || variables['NODE_ENV'] !== 'development') return variables;
-  const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? 'development';
-  const found = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`]
-    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
-    .flatMap((file) => Object.entries(parseEnv(readFileSync(file, 'utf8').trimStart())))
-    .filter(([name]) => name.startsWith('HOLDFAST_'));
-  return { ...Object.fromEntries(found), ...variables };
-}
-
 /** Returns what shows that this process runs in production, if anything does. */
 export function signOfProduction(variables: Variables): string | undefined {
   const [variable, platform] = Object.entries(PLATFORMS).find(([one]) => variables[one]) ?? [];
   if (variable !== undefined) return `on ${platform} (${variable} is set)`;
+  if (isLocalPreview()) return undefined;
   if (!variables['NODE_ENV'] && isBuiltSvelteKit()) return 'from a build of SvelteKit';
   return variables['NODE_ENV']?.trim() === 'production' ? 'with NODE_ENV=production' : undefined;
 }

@@ -1,4 +1,5 @@
 /** Warns of other listeners of the shutdown's signals, which may end the process too early. */
+import { isLocalPreview } from '../vite.ts';
 import type { Participant } from './participant.ts';
 
 /** Matches the source text of the listeners that need no warning. */
@@ -14,7 +15,7 @@ const named = new WeakSet<object>();
 
 /** The development servers of Next.js and Vite exit at a signal, and have nothing to hand over. */
 function isDevelopment(): boolean {
-  return process.env['NODE_ENV'] === 'development';
+  return process.env['NODE_ENV'] === 'development' || isLocalPreview();
 }
 
 /** Returns what the user can do about a listener that exits. */

@@ -1,0 +1,24 @@
+/** Recognizes the servers that Vite runs on a developer's machine. */
+import { readFileSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { parseEnv } from 'node:util';
+
+const isVite = (): boolean => /^vite(\.js)?$/.test(basename(process.argv[1] ?? ''));
+
+/** `vite preview` sets NODE_ENV=production itself. Only with `--host` can others reach it. */
+export function isLocalPreview(): boolean {
+  const isPublic = /\s--host(?![ =](localhost|127\.0\.0\.1)(\s|$))/.test(process.argv.join(' '));
+  return isVite() && process.argv.includes('preview') && !isPublic;
+}
+
+/** Adds our variables from the files that Vite reads, but keeps out of `process.env`. */
+export function withEnvFiles(variables: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const kind = variables['NODE_ENV'];
+  if (!isVite() || (kind !== 'development' && !process.argv.includes('preview'))) return variables;
+  const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? kind;
+  const found = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`]
+    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
+    .flatMap((file) => Object.entries(parseEnv(readFileSync(file, 'utf8').trimStart())))
+    .filter(([name]) => name.startsWith('HOLDFAST_'));
+  return { ...Object.fromEntries(found), ...variables };
+}
