@@ -26,8 +26,8 @@ function guarded(maxStateBytes = Infinity, level = 6) {
 test('[SRV-920] a state that fills the heap is capped, also between two collections', () => {
   const step = guarded();
   assert.deepEqual(
-    [step(0, 60), step(19), step(20), step(22), step(10), step(9)],
-    ['45', '45', '20 warn announce', '20', '20', '45 info announce'],
+    [step(0, 60), step(14), step(15), step(22), step(10), step(9)],
+    ['45', '45', '15 warn announce', '15', '15', '45 info announce'],
   );
 });
 

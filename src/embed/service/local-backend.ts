@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { AutoBackups } from '../../backups/index.ts';
-import { HoldfastError, NEWEST_LEVEL } from '../../base/index.ts';
+import { HoldfastError, MIB, NEWEST_LEVEL } from '../../base/index.ts';
 import { endpointsOf } from '../../client/connect.ts';
 import { ClusterPin } from '../../client/link/cluster-pin.ts';
 import { pause } from '../../client/time/waiting.ts';
@@ -30,7 +30,7 @@ import { isTest, signOfProduction } from './variables.ts';
 const ID = 'local';
 export const ANY_PORT = '127.0.0.1:0';
 /** All processes wait while a new holder replays the log, so that stays short. */
-const SNAPSHOT_ENTRIES = 5_000;
+const SNAPSHOTS = { snapshotEveryEntries: 5_000, snapshotEveryBytes: 4 * MIB };
 const EXPIRY = { polls: 400, pollMs: 5 };
 const HANDSHAKE_MS = 8_000;
 
@@ -110,7 +110,7 @@ function setupOf(name: string, options: ServiceOptions) {
     const remedy = 'leave it out. Replicas use memory by default, and tests have testService';
     throw new HoldfastError('invalid-argument', `store: processes cannot share memory: ${remedy}`);
   }
-  const settings = { snapshotEveryEntries: SNAPSHOT_ENTRIES, ...options.settings };
+  const settings = { ...SNAPSHOTS, ...options.settings };
   const peers = { [ID]: options.advertise ?? listen };
   return { ...options, path, create, id: ID, clusterName: name, listen, peers, store, settings };
 }

@@ -3,8 +3,8 @@ import { MIB, supports } from '../../base/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 import type { HeapUse, NodeOptions } from '../runtime/contract.ts';
 
-/** From this share of its limit on, V8 ends a process whose collections free little. */
-const FULL_SHARE = 0.8;
+/** From 80% of its limit on, V8 ends a process whose collections free little. */
+const FULL_SHARE = 0.75;
 const RECOVERED_SHARE = 0.7;
 /** A state below this share of the heap limit may grow: rejecting writes would save nothing. */
 const STATE_SHARE = 0.05;

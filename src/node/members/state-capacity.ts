@@ -163,4 +163,5 @@ function inMib(bytes: number): string {
 }
 
 const REMEDY =
-  'delete keys, or give that node more memory (--max-old-space-size) or another maxStateBytes';
+  'delete keys, give that node more memory (--max-old-space-size), or raise maxStateBytes if it ' +
+  'is set. A nearly full heap lowers the limit';
