@@ -101,6 +101,16 @@ function sessionReserve(log: Recorder): void {
   log.each([openLease(9), ...[1200, 1199].map((length) => openSession({ label: text(length) }))]);
 }
 
+function lockReserve(log: Recorder): void {
+  const session = log.session();
+  for (const prefix of 'klm') log.send(txn(times(250, (i) => put(`${prefix}${i}`, text(256)))));
+  log.memoryEdge(lock('election'), session);
+  log.memoryEdge(txn([put('election', 'v', { ephemeral: true })]), session);
+  log.memory(240_000);
+  const metadata = new Uint8Array(500);
+  log.edge(1000, 1, (trial, length) => trial.accepts({ ...lock(text(length)), metadata }, session));
+}
+
 function cachedResults(log: Recorder): void {
   const session = log.session();
   log.each([activate(), put('k/a', text(3000)), put('k/b', text(3000))]);
@@ -220,4 +230,5 @@ export const MEMORY: readonly Scenario[] = [
   { name: 'memory of machines', since: 4, write: machines },
   { name: 'memory for timers', since: 4, write: timers },
   { name: 'memory for persist', since: 5, write: persist },
+  { name: 'memory reserved for locks', since: 6, write: lockReserve },
 ];
