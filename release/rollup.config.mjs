@@ -11,6 +11,7 @@ import { PACKAGE_ENTRIES } from '../dist/src/system/package-entries.js';
 import { chunksFor } from './bundle/chunks.mjs';
 import { compact } from './bundle/compact.mjs';
 import { declarations } from './bundle/declarations.mjs';
+import { withDirectImports } from './bundle/direct-imports.mjs';
 import { lazyBuiltins } from './bundle/lazy-builtins.mjs';
 
 const built = (path) => fileURLToPath(new URL(`../dist/${path}`, import.meta.url));
@@ -49,12 +50,18 @@ const ENTRIES = {
   'jepsen-lite-main': 'jepsen-lite/cli/main.js',
 };
 
+const NODE = [ENTRIES.index, 'src/embed/node-code.js'];
 /** The uses of the package that must load no more than they import. */
 const USES = {
   // These start first, or replace modules before anything has loaded them.
   early: ['hang-up', 'lock-guard', 'trial-main', 'explorer-main'].map((name) => ENTRIES[name]),
   client: [ENTRIES.client],
   library: [ENTRIES.index],
+  node: NODE,
+  backups: [...NODE, 'src/backups/index.js'],
+  http: [...NODE, 'src/gateways/http/index.js'],
+  etcd: [...NODE, 'src/gateways/etcd/index.js'],
+  preloaded: [ENTRIES.preloaded],
   command: [ENTRIES.main],
   check: [ENTRIES['jepsen-lite-main'], 'jepsen-lite/cli/commands/check.js'],
 };
@@ -119,7 +126,7 @@ const modules = {
       load: (id) => REPLACED[ownPath(id)] ?? null,
       transform(code, id) {
         if (!isOwn(id)) return `${MODULE_MARK}${packageOf(id) ?? 'node'}\n${code}`;
-        const body = withBundledPaths(code, id).replace(/^#!.*/, '');
+        const body = withDirectImports(withBundledPaths(code, id), id).replace(/^#!.*/, '');
         // Only dependencies lose unused code, so that users run what the tests have run. Rollup
         // once took a callback for unused whose caller came through `import()`, and removed it.
         return { code: `${MODULE_MARK}${ownPath(id)}\n${body}`, moduleSideEffects: 'no-treeshake' };

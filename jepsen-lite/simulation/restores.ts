@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { encodeBackup } from '../../src/protocol/index.ts';
 import type { Registry } from '../../src/client/index.ts';
-import { restoreBackup } from '../../src/embed/index.ts';
+import { restore } from '../../src/embed/restore.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import type { OpenOptions, RecoveredLog } from '../../src/log-store/index.ts';
 import { CLUSTER_NAME } from './application.ts';
@@ -151,7 +151,8 @@ export class Restores {
     for (const id of cluster.hosts.keys()) {
       const store = new RestoredStore(`store-${id}`);
       stores.set(id, store);
-      await restoreBackup({ file, store, id, peers });
+      // `restoreBackup` would load code, which takes real time.
+      await restore({ file, store, id, peers }, 'restore');
     }
     for (const id of cluster.hosts.keys()) cluster.start(id);
     return cluster;

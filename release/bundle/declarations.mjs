@@ -8,7 +8,7 @@ import { chunksFor } from './chunks.mjs';
 
 const built = (path) => fileURLToPath(new URL(`../../dist/${path}`, import.meta.url));
 const entries = Object.entries(PACKAGE_ENTRIES)
-  .filter(([name]) => name !== 'with-gateways')
+  .filter(([name]) => name !== 'preloaded')
   .map(([name, path]) => [name, built(path.replace(/\.js$/, '.d.ts'))]);
 const input = Object.fromEntries(entries);
 

@@ -53,7 +53,8 @@ export async function restoreInto(
       ? {}
       : { bumpRevision: numberOption('--bump-revision', bumpRevision) }),
   };
-  const { restoreBackup, restoreUnnamed } = await import('../embed/restore-backup.ts');
+  const { restoreBackup } = await import('../embed/restore-backup.ts');
+  const { restoreUnnamed } = await import('../embed/restore.ts');
   const restore = flags.isUnnamed === true ? restoreUnnamed : restoreBackup;
   const store = await storeIn(kind, data);
   const hadStore = storeKindsIn(data).length > 0;

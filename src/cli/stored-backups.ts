@@ -3,7 +3,8 @@ import { stat } from 'node:fs/promises';
 import { catalogOf, type BackupFile, type BackupStorage } from '../backups/index.ts';
 import { HoldfastError, messageOf, NewerFormatError, oneLine } from '../base/index.ts';
 import { inspectBackup, type BackupReport, type BackupSource } from '../client/index.ts';
-import { checkBackupOptions, storageAt } from '../embed/backup-options.ts';
+import { checkBackupOptions } from '../embed/backup-options.ts';
+import { storageAt } from '../embed/open-backups.ts';
 
 const STALL_MS = 30_000;
 

@@ -1,14 +1,7 @@
 /** The option `backups`. */
-import { hostname } from 'node:os';
-import { loadSdk } from '../../adapters/s3/client.ts';
-import { S3Storage } from '../../adapters/s3/s3-storage.ts';
-import { AutoBackups, DirectoryStorage, withGzip, type BackupStorage } from '../backups/index.ts';
+import type { BackupStorage } from '../backups/index.ts';
 import { HoldfastError } from '../base/index.ts';
 import { parseDuration, type Duration } from '../client/index.ts';
-import type { Environment } from '../node/index.ts';
-import { emptyRegistry } from '../server/index.ts';
-import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
-import { checkPath } from '../system/typed-path.ts';
 
 /** The options of automatic backups: see docs/operators/how-to/backup.md. */
 export interface AutoBackupOptions {
@@ -39,31 +32,4 @@ export function checkBackupOptions({ backups, backupInterval = '1m' }: AutoBacku
   if (isValid) return parseDuration(backupInterval, 'backupInterval');
   const rule = `a directory, s3://bucket/prefix, or an object with ${METHODS.join(', ')}`;
   throw new HoldfastError('invalid-argument', `backups must be ${rule}`);
-}
-
-/** Opens the storage at an address, without a request. */
-export async function storageAt(address: string): Promise<BackupStorage> {
-  if (address.startsWith('s3://')) return new S3Storage(await loadSdk(), address);
-  checkPath('backups', address);
-  return new DirectoryStorage(address);
-}
-
-/** Resolves to undefined without the option. The caller closes the result. */
-export async function openBackups(
-  options: AutoBackupOptions,
-  node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
-  environment: Environment,
-): Promise<AutoBackups | undefined> {
-  const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
-  if (backups === undefined) return undefined;
-  const storage = withGzip(typeof backups === 'string' ? await storageAt(backups) : backups);
-  const maxGrowthBytes = node.serviceLimits.maxBackupGrowthBytes;
-  const settings = {
-    clusterName: node.clusterName,
-    host: hostname(),
-    everyMs,
-    maxGrowthBytes,
-    isCustom: typeof backups !== 'string',
-  };
-  return new AutoBackups(storage, settings, environment, () => emptyRegistry(node));
 }

@@ -3,7 +3,8 @@ import { HoldfastError, WrongProgramError } from '../base/index.ts';
 import { saveBackup } from '../client/index.ts';
 import { NodeLogger, systemEnvironment, type NodeId } from '../node/index.ts';
 import { encodeBackup } from '../protocol/index.ts';
-import { readStoredRegistry, type ServerOptions } from '../server/index.ts';
+import type { ServerOptions } from '../server/index.ts';
+import { nodeCode } from './node-loader.ts';
 
 export interface StoreBackupOptions extends Pick<ServerOptions, 'log' | 'logLevel'> {
   /** The store of a stopped node. It is closed again afterwards. */
@@ -58,6 +59,7 @@ export interface StoreBackup {
 export async function backupStore(options: StoreBackupOptions): Promise<StoreBackup> {
   const { store, file, force = false, clusterName = 'holdfast' } = options;
   try {
+    const { readStoredRegistry } = await nodeCode.load();
     const stored = await readStoredRegistry(options, systemEnvironment(new NodeLogger(options)));
     const { storeId, membership, revision, term, index, time, chunks } = stored;
     const members = Object.entries(membership?.members ?? {});

@@ -6,7 +6,7 @@ import type { Metric } from '../metrics/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, GatewayBackpressure, type RunningServer } from '../server/index.ts';
-import { gateways } from './gateways.ts';
+import { onDemand } from './on-demand.ts';
 
 /** @throws HoldfastError `invalid-argument` unless the option `etcd` is a boolean or absent */
 export function isEtcdOn(option: unknown = false): boolean {
@@ -21,7 +21,7 @@ export function isEtcdOn(option: unknown = false): boolean {
  */
 export async function etcdServer(option: boolean | undefined): Promise<EtcdApiServer | undefined> {
   if (!isEtcdOn(option)) return undefined;
-  const etcd = await gateways.etcd();
+  const etcd = await onDemand.etcd();
   return new etcd.EtcdApiServer();
 }
 

@@ -6,17 +6,14 @@ import { memberTls } from './embedded-node.ts';
 import { isEtcdOn } from './etcd-gateway.ts';
 import { exposureCheck, type SecretOptions } from './exposure.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
-import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
+import { checkMachine } from './machine-option.ts';
+import { nodeCode } from './node-loader.ts';
+import type { HoldfastNode } from './registry-node.ts';
 import type { ServerOptions, ServiceLimits } from '../server/index.ts';
 import { addressSchema, nodeIdSchema, reportedEtcdVersion } from '../protocol/index.ts';
 import { resolveOptions, type ResolvedOptions } from '../server/lifecycle/server-options.ts';
-import {
-  checkMachine,
-  startStateMachineNode,
-  type StateMachineNode,
-} from './state-machine-node.ts';
+import type { StateMachineNode } from './state-machine-node.ts';
 import { replicaTls, resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
-import { startReplica } from './replica/replica-node.ts';
 import type { HoldfastService, ServiceOptions } from './service/api.ts';
 import { serviceNamed } from './service/process-services.ts';
 import { callerOf } from './service/reloads.ts';
@@ -262,8 +259,9 @@ async function startNode(
   options: AnyOptions | ReplicaOptions | ThreadOptions,
 ): Promise<(HoldfastNode | StateMachineNode) & Stoppable> {
   if (hasThread(options)) return startThreadNode(options);
-  if (isReplica('Holdfast.start', options)) return startReplica(options);
+  if (isReplica('Holdfast.start', options)) return (await nodeCode.load()).startReplica(options);
   const named = namedOptions('Holdfast.start', options);
+  const { startRegistryNode, startStateMachineNode } = await nodeCode.load();
   if (named.stateMachine === undefined) return (await startRegistryNode(named)).node;
   return startStateMachineNode(named);
 }
@@ -288,6 +286,7 @@ function serveThread(given: ServeThreadOptions): void {
       if (options[name] === undefined) continue;
       throw new HoldfastError('invalid-argument', `${what}: give ${name} to Holdfast.start`);
     }
+    const { startRegistryNode, startReplica } = await nodeCode.load();
     if (isReplica(what, options)) {
       const { handOverMs } = resolveDiscovery(options);
       return { node: await startReplica(options), handOverMs };

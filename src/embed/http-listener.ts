@@ -13,7 +13,7 @@ import { reportedEtcdVersion } from '../protocol/index.ts';
 import { trackConnections, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import type { HttpHandler } from '../transport/index.ts';
 import { exposureCheck, isLocalOnly, type SecretOptions } from './exposure.ts';
-import { gateways } from './gateways.ts';
+import { onDemand } from './on-demand.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { awaitOwnName, listenAtOwnAddress } from './own-address.ts';
 
@@ -75,7 +75,7 @@ export async function openHttpListener(
   connections.onPortOpen = (opened) => addOwnAddresses(opened, options, log);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
-    const http = await gateways.http();
+    const http = await onDemand.http();
     const server = new http.HttpApiServer({ names, log, etcdVersion, ...more });
     servers.push(server);
     return (socket, rejection) => {
@@ -96,7 +96,7 @@ export async function openHttpListener(
     // A proxy on this machine, as in a service mesh, makes requests from the network look local.
     const hidesPage = hasSecret && !isLocalOnly(binding.listen.host);
     const serve = await openServer({ shown: hidesPage ? 'programs' : shown });
-    const { openPort } = await gateways.http();
+    const { openPort } = await onDemand.http();
     port = await openPort(binding.listen, tls, connections, serve);
     log('info', `serves HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
   }
@@ -113,7 +113,7 @@ export async function openHttpListener(
     },
     openInterimPort: async (where) => {
       if (binding.type !== 'node') return undefined;
-      const { openPort } = await gateways.http();
+      const { openPort } = await onDemand.http();
       return await openPort(where, options.tls, connections, (socket) => servers[0]!.serve(socket));
     },
     started: (node) => {

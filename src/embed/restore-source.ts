@@ -9,7 +9,7 @@ import { loadBackup, type LoadedBackup } from '../client/backup/backup-file.ts';
 import { withSource, type BackupSource } from '../client/backup/backup-source.ts';
 import { defaultSettings } from '../node/index.ts';
 import { commandBytesFor, SnapshotImage, type RegistryLimits } from '../server/index.ts';
-import { gateways } from './gateways.ts';
+import { onDemand } from './on-demand.ts';
 
 /** What a restore has imported from a snapshot of etcd. */
 export interface EtcdImport {
@@ -62,7 +62,7 @@ async function loadEtcdSnapshot(
   source: BackupSource,
   passwords: Passwords,
 ): Promise<RestoreSource> {
-  const { readEtcdSnapshot } = await gateways.etcdSnapshot();
+  const { readEtcdSnapshot } = await onDemand.etcdSnapshot();
   const { state, lostPasswords } = await readEtcdSnapshot(
     source,
     new Map(Object.entries(passwords)),

@@ -1,4 +1,3 @@
-import { z } from 'zod';
 import {
   HoldfastError,
   isBytes,
@@ -32,12 +31,12 @@ import { openHttpListener, type ListenerOptions, type HttpListener } from './htt
 import { machineView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
 import { NodeStop, type Stoppable } from './node-stop.ts';
-import { describeIssues } from '../protocol/index.ts';
 import {
   resolveOptions,
   type ResolvedOptions,
   type ServerOptions,
 } from '../server/lifecycle/server-options.ts';
+import { checkMachine } from './machine-option.ts';
 import { nodeBudgets } from '../server/lifecycle/state-budget.ts';
 import { StartLog } from '../server/lifecycle/start-log.ts';
 import { checkNotAborted, startError } from '../server/lifecycle/start-error.ts';
@@ -87,27 +86,6 @@ const VERIFY_NAMES = optionNames<StateVerifyOptions>({ timeout: true, values: tr
 const QUERY_NAMES = optionNames<QueryOptions>({ timeout: true, consistency: true });
 
 type Options = ServerOptions & ListenerOptions & { readonly stateMachine: StateMachine };
-
-const callable = z.custom<() => unknown>(
-  (value) => typeof value === 'function',
-  'this method is missing',
-);
-const shape = z.looseObject(
-  { apply: callable, query: callable, snapshot: callable, restore: callable },
-  'a state machine must have the methods apply, query, snapshot and restore: pass an object ' +
-    'with them, such as an instance of your class',
-);
-
-/** @throws HoldfastError `invalid-argument` that names the missing methods */
-export function checkMachine(machine: StateMachine): void {
-  const checked = shape.safeParse(machine);
-  if (checked.success) return;
-  const isDefinition = typeof (machine as { create?: unknown } | null)?.create === 'function';
-  const issues = isDefinition
-    ? 'this is a definition: pass what its `create()` returns'
-    : describeIssues(checked.error);
-  throw new HoldfastError('invalid-argument', `stateMachine: ${issues}`);
-}
 
 export async function startStateMachineNode(given: Options): Promise<StateMachineNode & Stoppable> {
   const { signal, stateMachine } = given;

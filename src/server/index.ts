@@ -10,7 +10,7 @@ export { membersOf, reportOf } from './monitoring/status-report.ts';
 export { readStoredRegistry, type StoredRegistry } from './lifecycle/stored-registry.ts';
 export { replayingInto } from './lifecycle/wall-clock.ts';
 export { serveAsSpare } from './connections/spare-client.ts';
-export { emptyRegistry } from './lifecycle/machine-options.ts';
+export { emptyRegistry } from './lifecycle/empty-registry.ts';
 export { SnapshotImage, type RegistryLimits } from '../registry/index.ts';
 export type { ServerHooks } from './lifecycle/server-instance.ts';
 export { startServer, type RunningServer } from './lifecycle/start-server.ts';

@@ -1,7 +1,7 @@
 /** The entries of the library in `dist/bundle`, each with its compiled module in `dist`. */
 export const PACKAGE_ENTRIES: Readonly<Record<string, string>> = {
   index: 'src/index.js',
-  'with-gateways': 'src/with-gateways.js',
+  preloaded: 'src/preloaded.js',
   client: 'src/client/index.js',
   conformance: 'src/log-store/conformance/index.js',
   'jepsen-lite': 'jepsen-lite/index.js',

@@ -58,7 +58,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/auth/auth-tokens.ts': 'randomBytes',
     'src/server/auth/client-login.ts': 'randomBytes',
   },
-  'the simulated store replaces the id': { 'src/embed/restore-backup.ts': 'randomUUID' },
+  'the simulated store replaces the id': { 'src/embed/restore.ts': 'randomUUID' },
   'simulated clients log in with tokens, not with passwords': {
     'src/server/auth/password-cache.ts': 'randomBytes performance.now',
     'src/wire/password-proof.ts': 'randomBytes',
@@ -108,6 +108,10 @@ test('[JEPSEN-10] simulated code imports clocks and randomness by their own name
     hiding.map(({ path }) => path),
     [],
   );
+});
+
+test('[JEPSEN-10] simulated code does not wait for the code of a node to load', () => {
+  assert.ok(!files.some(({ path }) => path === 'src/embed/node-loader.ts'));
 });
 
 test('[JEPSEN-10] simulated code takes time and randomness from its environment', () => {

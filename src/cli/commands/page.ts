@@ -25,8 +25,8 @@ ${examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')}`
         const other = "Without a secret, open a node's HTTP address in the browser";
         throw usageError(`page needs HOLDFAST_SECRET or --secret-file. ${other}`);
       }
-      const { gateways } = await import('../../embed/gateways.ts');
-      const { openPageProxy } = await gateways.http();
+      const { onDemand } = await import('../../embed/on-demand.ts');
+      const { openPageProxy } = await onDemand.http();
       const server = await openPageProxy(port, target.tls, () => findMember(command));
       const url = `http://127.0.0.1:${port}/`;
       printResult(options.format, { url }, url);

@@ -19,7 +19,7 @@ import { IdleStore, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { onAbort, systemTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
-import { openBackups } from '../backup-options.ts';
+import { openBackups } from '../open-backups.ts';
 import { ClientNode } from '../client-node.ts';
 import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
 import { LocalMachines } from '../local-machines.ts';

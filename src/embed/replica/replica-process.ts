@@ -21,7 +21,7 @@ import { Leaderships } from '../leaderships.ts';
 import { processMetrics } from '../process-metrics.ts';
 import { serveRegistry, type Listeners, type RegistryNodeSetup } from '../registry-node.ts';
 import type { ServedRegistry } from '../registry-node.ts';
-import { restoreForReplica } from '../restore-backup.ts';
+import { restoreForReplica } from '../restore.ts';
 import type { ResolvedDiscovery } from './options.ts';
 import { replicaMetrics } from './replica-metrics.ts';
 import { memberView, spareView } from './replica-views.ts';

@@ -6,9 +6,9 @@ import type { ConnectOptions } from '../../client/index.ts';
 import { connectSettings, type ConnectSettings } from '../../client/values/settings.ts';
 import { MemoryLogStore } from '../../log-store/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
+import { nodeCode } from '../node-loader.ts';
 import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
-import { startReplica } from '../replica/replica-node.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
 import { backgroundEnvironment } from './lifetime.ts';
@@ -60,6 +60,7 @@ function asReplica(name: string, options: ServiceOptions): Backend {
     hasBackups: options.backups !== undefined,
     stop: { handOverMs, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     async open({ signal, hosts }) {
+      const { startReplica } = await nodeCode.load();
       const node = await startReplica({ ...setup, signal }).catch(withRemedyForScripts);
       hosts(node);
       return {

@@ -8,7 +8,7 @@ import { IdleStore, OWN_SEED_ADDRESS, readStoredMember } from '../../replica/ind
 import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
 import { dateNow, onAbort } from '../../system/index.ts';
 import type { DiscoveryOptions } from '../replica/options.ts';
-import { restoreForReplica } from '../restore-backup.ts';
+import { restoreForReplica } from '../restore.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
 

@@ -6,11 +6,10 @@ import type { OpenEndpoint } from '../../client/link/link.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
 import { MemoryLogStore } from '../../log-store/index.ts';
 import { NodeLogger } from '../../node/index.ts';
-import { emptyRegistry } from '../../server/index.ts';
-import { DirectNode } from '../../server/lifecycle/direct-node.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
 import { machineClock, setImmediate, setTimeout } from '../../system/index.ts';
 import { Leaderships } from '../leaderships.ts';
+import { nodeCode } from '../node-loader.ts';
 import type { HoldfastService, ServiceOptions } from '../service/api.ts';
 import type { Backend } from '../service/backend.ts';
 import { Service, type ServiceHost } from '../service/service.ts';
@@ -138,6 +137,9 @@ class TestHost implements ServiceHost {
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: undefined },
     open: async ({ hosts }) => {
+      // The test's clock stands still while the code loads.
+      this.#deferred += 1;
+      const { DirectNode, emptyRegistry } = await nodeCode.load().finally(() => this.#deferred--);
       const registry = emptyRegistry(this.#options);
       const environment = { ...this.environment, defer: this.#defer, log: this.log.write };
       const node = new DirectNode(registry, 'test', environment);

@@ -1,10 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { JobsMachine } from '../../jobs/index.ts';
-import {
-  RegistryStateMachine,
-  type HostedMachine,
-  type RegistryLimits,
-} from '../../registry/index.ts';
+import type { HostedMachine } from '../../registry/index.ts';
 
 /** The part of a state machine's definition that a node uses. */
 export interface MachineSource {
@@ -42,18 +37,6 @@ export function hostedMachinesOf(
   machines: readonly MachineSource[],
 ): ReadonlyMap<string, HostedMachine> {
   return new Map(machines.map(({ name = '', guest }) => [name, guest() as HostedMachine]));
-}
-
-/** A registry with the code of these machines, and no data. */
-export function emptyRegistry(options: {
-  readonly limits: Partial<RegistryLimits>;
-  readonly machines: readonly MachineSource[];
-}): RegistryStateMachine {
-  return new RegistryStateMachine({
-    limits: options.limits,
-    machines: hostedMachinesOf(options.machines),
-    jobs: new JobsMachine(),
-  });
 }
 
 function invalid(key: string, rule: string): HoldfastError {

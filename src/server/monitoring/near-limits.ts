@@ -117,7 +117,7 @@ export function nearLimitsMetric(sources: LimitSources, shares: UserLimiter): Me
   const near = nearLimits(sources, shares);
   return gauge(
     'holdfast_near_limits',
-    'Limits that are nearly used up: quotas and users from 90%, the heap from 75%, others from 80%.',
+    'Nearly reached limits: quotas and users from 90%, the heap from 75%, others from 80%.',
     KINDS.map((kind) => {
       return { value: near.filter((one) => one.kind === kind).length, labels: { limit: kind } };
     }),

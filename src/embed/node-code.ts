@@ -1,0 +1,8 @@
+/** The code that runs a node or reads its state: half of the library. See `nodeCode`. */
+export { emptyRegistry, readStoredRegistry } from '../server/index.ts';
+export { DirectNode } from '../server/lifecycle/direct-node.ts';
+export { startRegistryNode } from './registry-node.ts';
+export { startReplica } from './replica/replica-node.ts';
+export { restore } from './restore.ts';
+export { openLocal } from './service/local-host.ts';
+export { startStateMachineNode } from './state-machine-node.ts';

@@ -1,0 +1,40 @@
+/** Opens the storage that the option `backups` names. */
+import { hostname } from 'node:os';
+import { loadSdk } from '../../adapters/s3/client.ts';
+import { S3Storage } from '../../adapters/s3/s3-storage.ts';
+import type { AutoBackups, BackupStorage } from '../backups/index.ts';
+import type { Environment } from '../node/index.ts';
+import { emptyRegistry } from '../server/index.ts';
+import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
+import { checkPath } from '../system/typed-path.ts';
+import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
+import { onDemand } from './on-demand.ts';
+
+/** Opens the storage at an address, without a request. */
+export async function storageAt(address: string): Promise<BackupStorage> {
+  if (address.startsWith('s3://')) return new S3Storage(await loadSdk(), address);
+  checkPath('backups', address);
+  const { DirectoryStorage } = await onDemand.backups();
+  return new DirectoryStorage(address);
+}
+
+/** Resolves to undefined without the option. The caller closes the result. */
+export async function openBackups(
+  options: AutoBackupOptions,
+  node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
+  environment: Environment,
+): Promise<AutoBackups | undefined> {
+  const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
+  if (backups === undefined) return undefined;
+  const { AutoBackups, withGzip } = await onDemand.backups();
+  const storage = withGzip(typeof backups === 'string' ? await storageAt(backups) : backups);
+  const maxGrowthBytes = node.serviceLimits.maxBackupGrowthBytes;
+  const settings = {
+    clusterName: node.clusterName,
+    host: hostname(),
+    everyMs,
+    maxGrowthBytes,
+    isCustom: typeof backups !== 'string',
+  };
+  return new AutoBackups(storage, settings, environment, () => emptyRegistry(node));
+}

@@ -1,0 +1,85 @@
+/** Gives a shared store its real lock, node and connections. */
+import { NEWEST_LEVEL } from '../../base/index.ts';
+import { endpointsOf } from '../../client/connect.ts';
+import { ClusterPin } from '../../client/link/cluster-pin.ts';
+import { pause } from '../../client/time/waiting.ts';
+import type { ConnectSettings } from '../../client/values/settings.ts';
+import { readHolder } from '../../log-store/lock/holder-file.ts';
+import { systemEnvironment, type NodeLogger } from '../../node/index.ts';
+import type { StatusReport } from '../../protocol/index.ts';
+import { emptyRegistry } from '../../server/index.ts';
+import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
+import { openBackups } from '../open-backups.ts';
+import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
+import type { BackendEvents, OpenBackend } from './backend.ts';
+import { HolderLock } from './holder-lock.ts';
+import { backgroundEnvironment } from './lifetime.ts';
+import { openWithBackups, seedIfEmpty } from './local-backups.ts';
+import { notedRenewals, noteRenewal } from './renewal-notes.ts';
+import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
+import { signOfProduction } from './variables.ts';
+
+const EXPIRY = { polls: 400, pollMs: 5 };
+const HANDSHAKE_MS = 8_000;
+
+interface Local {
+  readonly path: string;
+  readonly setup: RegistryNodeSetup & { clusterName: string; restore?: string | undefined };
+  readonly resolved: ResolvedOptions;
+  readonly createUntil: number;
+  readonly client: ConnectSettings;
+  readonly log: NodeLogger;
+}
+
+export async function openLocal(local: Local, events: BackendEvents): Promise<OpenBackend> {
+  const { path, setup, resolved, createUntil, client, log } = local;
+  const environment = systemEnvironment(log, true);
+  const service = { name: setup.clusterName, hasSecret: setup.secret !== undefined };
+  const lock = new HolderLock(path, service);
+  const backups = await openBackups(setup, resolved, environment);
+  const host: SharedStoreHost = {
+    ...service,
+    path,
+    environment: backgroundEnvironment,
+    maxInFlight: client.registry.maxInFlight,
+    log: log.write,
+    lock: () => lock.take(),
+    renewOffline: (sessions, ttlMs) => lock.isFrozen && noteRenewal(path, sessions, ttlMs),
+    holder: () => readHolder(path),
+    lacks: (status) => lacks(resolved, status),
+    dial: ({ address, clusterId }, listener) =>
+      endpointsOf(client, new ClusterPin(clusterId), HANDSHAKE_MS)(address, listener),
+    async startNode(signal) {
+      const downtime = lock.downtime();
+      const isRestored = await seedIfEmpty(
+        { ...setup, path, backups, createUntil, signal, downtimeMs: downtime.ms },
+        environment,
+      );
+      lock.endDowntime();
+      const delay = isRestored ? 'always' : 'once-used';
+      const delaysMachines = signOfProduction(process.env) === undefined ? undefined : delay;
+      const offlineRenewals = () => notedRenewals(path);
+      const hooks = { downtime, offlineRenewals, environment, delaysMachines } as const;
+      const { node, server } = await startWithParts(
+        { ...setup, signal, isBackground: true },
+        { backups, log, hooks },
+      );
+      const { leases } = server.registry.leaderSide;
+      lock.sessionsLeft = () => leases.lastLeft;
+      // A script's only call must not find the lock of a dead process.
+      for (let left = EXPIRY.polls; left > 0 && !leases.isCurrent && !signal.aborted; left--)
+        await pause(EXPIRY.pollMs, backgroundEnvironment, signal);
+      return node;
+    },
+  };
+  return await (backups ? openWithBackups(host, events, backups) : openSharedStore(host, events));
+}
+
+/** See `SharedStoreHost.lacks`. */
+function lacks(own: ResolvedOptions, { level, machines = [] }: StatusReport): string | undefined {
+  if ((level?.level ?? 0) > NEWEST_LEVEL) return `Holdfast ${level?.release}`;
+  if (machines.length === 0) return undefined;
+  const { known } = emptyRegistry(own).machines;
+  const newer = machines.find(({ name, version }) => version > (known.get(name) ?? 0));
+  return newer && `version ${newer.version} of the state machine ${newer.name} in \`machines\``;
+}
