@@ -4,17 +4,23 @@ import { basename } from 'node:path';
 import { parseEnv } from 'node:util';
 
 const isVite = (): boolean => /^vite(\.js)?$/.test(basename(process.argv[1] ?? ''));
+export const isPreview = (): boolean => isVite() && process.argv.includes('preview');
 
 /** `vite preview` sets NODE_ENV=production itself. Only with `--host` can others reach it. */
 export function isLocalPreview(): boolean {
   const isPublic = /\s--host(?![ =](localhost|127\.0\.0\.1)(\s|$))/.test(process.argv.join(' '));
-  return isVite() && process.argv.includes('preview') && !isPublic;
+  return isPreview() && !isPublic;
+}
+
+/** SvelteKit's programs drain until this event, which only their built server emits. */
+export function endPreview(): void {
+  (process as NodeJS.EventEmitter).emit('sveltekit:shutdown');
 }
 
 /** Adds our variables from the files that Vite reads, but keeps out of `process.env`. */
 export function withEnvFiles(variables: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const kind = variables['NODE_ENV'];
-  if (!isVite() || (kind !== 'development' && !process.argv.includes('preview'))) return variables;
+  if (!isVite() || (kind !== 'development' && !isPreview())) return variables;
   const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? kind;
   const found = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`]
     .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())

@@ -7,7 +7,7 @@ import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
-import { withEnvFiles } from '../vite.ts';
+import { endPreview, isPreview, withEnvFiles } from '../vite.ts';
 import type { HoldfastService, ServiceOptions } from './api.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
@@ -79,7 +79,7 @@ function processHost(
 ): ServiceHost {
   // Only the main thread gets signals, and builds and test runners import modules in Workers.
   const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
-  const drains: [ShutdownHook, Drain][] = [];
+  const drains: [ShutdownHook, Drain][] = isPreview() ? [['onShutdown', endPreview]] : [];
   const besideListeners = (forMs: number): Promise<void> =>
     service().registry.lockFunctionsEnd(forMs);
   const isScript = (): boolean => !service().isServer;
