@@ -1,5 +1,8 @@
+import { Readable } from 'node:stream';
 import { nodeCode } from './node-loader.ts';
 import type { RestoredBackup, RestoreOptions } from './restore.ts';
+
+const ignore = (): void => undefined;
 
 /**
  * Writes the contents of a backup into this node's store, as the initial state of a new cluster.
@@ -26,5 +29,7 @@ import type { RestoredBackup, RestoreOptions } from './restore.ts';
  * const node = await Holdfast.start({ id: 'a', listen: peers.a, peers, store });
  */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
+  // While the code loads, a stream must neither throw nor drop its bytes for lack of a reader.
+  if (options?.file instanceof Readable) options.file.on('error', ignore).on('readable', ignore);
   return await (await nodeCode.load()).restore(options, 'restore');
 }

@@ -43,3 +43,13 @@ test('[API-957] a gateway is loaded when the first node that has it switched on 
   ]);
   assert.deepEqual(loaded, [[], [], [], [], [], ['http', 'http2'], ['etcd']]);
 });
+
+test('[API-957] a stream that fails while restoreBackup loads its code rejects the call', () => {
+  const input = `import { createReadStream } from 'node:fs';
+    import { MemoryLogStore, restoreBackup } from './dist/src/index.js';
+    const node = { id: 'a', peers: { a: '127.0.0.1:1' }, store: new MemoryLogStore() };
+    const file = createReadStream('missing.hfb');
+    await restoreBackup({ ...node, file }).catch((error) => console.log(error.message));`;
+  const output = execFileSync(process.execPath, ['--input-type=module'], { input });
+  assert.match(String(output), /ENOENT/);
+});
