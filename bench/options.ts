@@ -77,6 +77,7 @@ const COMPARABLE_ROWS = [
   'footprint',
   'with-lock',
   'distant-lock',
+  'joining',
   'mixed',
   'transaction',
   'values',

@@ -31,6 +31,7 @@ export const joining: Family = {
     const { earlier } = bench;
     const entrants = [entrant('memory', measured().library)];
     if (earlier) entrants.push(entrant(nameOfEarlier('memory', earlier.version), earlier.library));
-    return contest(bench, 'joining', [POINT], entrants);
+    // A start cannot be measured in alternating slices.
+    return contest({ ...bench, earlier: undefined }, 'joining', [POINT], entrants);
   },
 };
