@@ -50,7 +50,8 @@ const ENTRIES = {
   'jepsen-lite-main': 'jepsen-lite/cli/main.js',
 };
 
-const NODE = [ENTRIES.index, 'src/embed/node-code.js'];
+/** The last module is tiny, and would otherwise be one more file for each command. */
+const NODE = [ENTRIES.index, 'src/embed/node-code.js', 'src/base/backup-status.js'];
 /** The uses of the package that must load no more than they import. */
 const USES = {
   // These start first, or replace modules before anything has loaded them.

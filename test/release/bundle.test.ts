@@ -20,7 +20,7 @@ function loadedBy(entry: string): string[] {
 }
 
 const BUDGETS = [
-  { entry: 'index.js', files: 12, bytes: 3e6, unused: 'src/gateways|src/cli|jepsen-lite' },
+  { entry: 'index.js', files: 12, bytes: 1.6e6, unused: 'src/gateways|src/cli|jepsen-lite' },
   { entry: 'client.js', files: 9, bytes: 1.2e6, unused: 'src/raft|src/node|src/server|src/cli' },
   { entry: 'main.js', files: 12, bytes: 0.6e6, unused: 'zod|src/raft|src/server|jepsen-lite' },
 ];
