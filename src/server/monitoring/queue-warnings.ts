@@ -31,7 +31,7 @@ export class QueueWarnings {
       if (this.#warnedAt.has(use.name)) continue;
       this.#warnedAt.set(use.name, now);
       const queue = jobs.queues().find(({ name }) => name === use.name);
-      if (queue?.waiting || queue?.dead) this.#environment.log('warn', warningOf(use, queue));
+      if (queue !== undefined) this.#environment.log('warn', warningOf(use, queue));
     }
   }
 }
