@@ -6,7 +6,7 @@ import { parseEnv } from 'node:util';
 const isVite = (): boolean => /^vite(\.js)?$/.test(basename(process.argv[1] ?? ''));
 export const isPreview = (): boolean => isVite() && process.argv.includes('preview');
 
-/** `vite preview` sets NODE_ENV=production itself. Only with `--host` can others reach it. */
+/** `vite preview` sets NODE_ENV=production itself. By default it listens on loopback. */
 export function isLocalPreview(): boolean {
   const isPublic = /\s--host(?![ =](localhost|127\.0\.0\.1)(\s|$))/.test(process.argv.join(' '));
   return isPreview() && !isPublic;
@@ -17,11 +17,10 @@ export function endPreview(): void {
   (process as NodeJS.EventEmitter).emit('sveltekit:shutdown');
 }
 
-/** Adds our variables from the files that Vite reads, but keeps out of `process.env`. */
+/** Adds our variables from the files that `vite dev` reads, but keeps out of `process.env`. */
 export function withEnvFiles(variables: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const kind = variables['NODE_ENV'];
-  if (!isVite() || (kind !== 'development' && !isPreview())) return variables;
-  const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? kind;
+  if (!isVite() || variables['NODE_ENV'] !== 'development') return variables;
+  const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? 'development';
   const found = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`]
     .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
     .flatMap((file) => Object.entries(parseEnv(readFileSync(file, 'utf8').trimStart())))
