@@ -81,34 +81,14 @@ test('every import of a packed module is packed too, or a dependency', WITH_BUND
   assert.ok(imports > 500, `${imports} imports seen`);
 });
 
-function importedBy(...entries: string[]): Set<string> {
-  const reached = new Set(entries);
+test('the library has no import.meta, which Jest cannot turn into CommonJS', () => {
+  const reached = new Set(['dist/src/preloaded.js', 'dist/bundle/preloaded.js']);
   for (const path of reached) {
-    for (const [, fixed] of codeOf(path).matchAll(IMPORT))
+    const code = codeOf(path);
+    assert.ok(!code.replaceAll(/"[^"\n]*"/g, '').includes('import.meta'), path);
+    for (const [, fixed] of code.matchAll(IMPORT))
       if (fixed?.startsWith('.')) reached.add(join(path, '..', fixed));
   }
-  return reached;
-}
-
-test('[API-957] an import of the package loads no code that runs a node', WITH_BUNDLE, () => {
-  const parts = ['raft/raft', 'registry/state-machine', 'replica/replica', 'backups/saver'];
-  const partsOf = (entry: string): string[] => {
-    const code = [...importedBy(entry)].map((path) => readFileSync(path, 'utf8')).join('\n');
-    return parts.filter((part) => code.includes(`//# module src/${part}.js`));
-  };
-  assert.deepEqual(partsOf('dist/bundle/index.js'), []);
-  assert.deepEqual(partsOf('dist/bundle/preloaded.js'), parts);
-});
-
-test('the library has no import.meta, which Jest cannot turn into CommonJS', () => {
-  const reached = importedBy('dist/src/preloaded.js', 'dist/bundle/preloaded.js');
-  for (const path of reached)
-    assert.ok(
-      !codeOf(path)
-        .replaceAll(/"[^"\n]*"/g, '')
-        .includes('import.meta'),
-      path,
-    );
   assert.ok(reached.has('dist/adapters/s3/client.js'));
 });
 

@@ -37,6 +37,16 @@ for (const { entry, files, bytes, unused } of BUDGETS) {
   });
 }
 
+test('[API-957] an import of the package loads no code that runs a node', WITH_BUNDLE, () => {
+  const parts = ['raft/raft', 'registry/state-machine', 'replica/replica', 'backups/saver'];
+  const partsOf = (entry: string): string[] => {
+    const code = loadedBy(entry).join('');
+    return parts.filter((part) => code.includes(`${MODULE_MARK}src/${part}.js`));
+  };
+  assert.deepEqual(partsOf('index.js'), []);
+  assert.deepEqual(partsOf('preloaded.js'), parts);
+});
+
 test('a replica loads the modules of Node.js when it uses them', WITH_BUNDLE, async () => {
   const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
   const program = `const names = ['crypto', 'dns/promises', 'http', 'tls', 'v8'];
