@@ -62,7 +62,7 @@ export function replaces(clusterId: string, otherId: string): boolean {
 
 /** Whether a survivor of an earlier cluster has begun this one. */
 export function isRecovered(clusterId: string): boolean {
-  return clusterId.split('-')[1] === RECOVERED_SEED;
+  return clusterId.includes(RECOVERED_SEED) && clusterId.split('-')[1] === RECOVERED_SEED;
 }
 
 /** Whether a recovery has given up `otherId` for this cluster, so that its data may go. */

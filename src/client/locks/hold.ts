@@ -12,14 +12,7 @@ import { errorOf, isOver, sessionLost } from './lock-errors.ts';
 import { invalidOptions } from './lock-values.ts';
 import type { Caller, EntryDriver } from './locks.ts';
 import { keepsOpen, sessionEnd } from './session-end.ts';
-import { step } from './transitions.ts';
-
-/** Identifies a hold in the events of its entry. */
-interface Holder {
-  readonly caller: Caller;
-  readonly kind: Kind;
-  readonly token: FencingToken;
-}
+import { type Event, step } from './transitions.ts';
 
 export class Hold implements Lock {
   readonly name: string;
@@ -28,21 +21,23 @@ export class Hold implements Lock {
   readonly mode: LockMode;
   // Programs clone and serialize a handle, so all other fields are private.
   readonly #entry: EntryDriver;
-  readonly #holder: Holder;
+  readonly #caller: Caller;
+  readonly #kind: Kind;
   #controller: AbortController | undefined = undefined;
   #loss: Loss | undefined = undefined;
   /** Whether an earlier `unlock` had an unknown outcome, and so may have released the lock. */
   #mayBeReleased = false;
   #released: Promise<void> | undefined = undefined;
 
-  constructor(entry: EntryDriver, holder: Holder, mode: LockMode) {
+  constructor(entry: EntryDriver, caller: Caller, kind: Kind, token: FencingToken, mode: LockMode) {
     this.name = textOf(entry.name);
     this.session = entry.home.id;
-    this.token = holder.token;
+    this.token = token;
     this.mode = mode;
     this.#entry = entry;
-    this.#holder = holder;
-    holder.caller.onLoss = (loss) => this.#lose(loss);
+    this.#caller = caller;
+    this.#kind = kind;
+    caller.onLoss = (loss) => this.#lose(loss);
   }
 
   get entry(): EntryDriver {
@@ -50,7 +45,7 @@ export class Hold implements Lock {
   }
 
   get caller(): Caller {
-    return this.#holder.caller;
+    return this.#caller;
   }
 
   /** Created when it is first read, which also starts the watch. */
@@ -72,22 +67,24 @@ export class Hold implements Lock {
   /** Whether the end of this hold closes its session, and so deletes its ephemeral keys. */
   get closesSession(): boolean {
     const { entries, purpose } = this.#entry.home;
-    const { kind, caller } = this.#holder;
-    if (purpose === undefined || !keepsOpen(kind, purpose.name === this.#entry.name)) return false;
-    return sessionEnd(entries, purpose, caller) === 'close';
+    if (!purpose || !keepsOpen(this.#kind, purpose.name === this.#entry.name)) return false;
+    return sessionEnd(entries, purpose, this.#caller) === 'close';
   }
 
   /** Whether the end of this hold sends a command that fails if the lock has not lasted. */
   get isProvedByRelease(): boolean {
     const { state, level } = this.#entry;
     if (this.closesSession) return supports(level, 'conditionalClose');
-    const { effects } = step(state, { type: 'end', ...this.#holder });
-    return effects.some(({ type }) => type === 'release');
+    return step(state, this.#endEvent()).effects.some(({ type }) => type === 'release');
+  }
+
+  #endEvent(): Event {
+    return { type: 'end', caller: this.#caller, kind: this.#kind, token: this.token };
   }
 
   /** Feeds the entry an event about this hold. */
   report(type: 'leave' | 'notified' | 'failed'): void {
-    this.#entry.feed({ type, ...this.#holder, mayArrive: false });
+    this.#entry.feed({ type, caller: this.#caller, token: this.token, mayArrive: false });
   }
 
   /** Ends the hold, and releases the lock if it was the last. Can be repeated after a failure. */
@@ -113,21 +110,21 @@ export class Hold implements Lock {
       if (this.closesSession) return await this.#closeSession(options);
       // After a loss, later calls may share the token in another record.
       const entry = home.locks.entry(name, acting);
-      const isLast = entry.feed({ type: 'end', ...this.#holder });
-      if (isLast) await release(entry, this.#holder, options, acting);
+      const isLast = entry.feed(this.#endEvent());
+      if (isLast) await release(entry, this, options, acting);
     } catch (error) {
       this.#released = undefined;
       if (isOver(error) && this.#mayBeReleased) return;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
-      if (isOver(error) && this.#holder.kind !== 'function') this.#lose(error);
+      if (isOver(error) && this.#kind !== 'function') this.#lose(error);
       throw error;
     }
   }
 
   async #closeSession(options: CallOptions | undefined): Promise<void> {
     const entry = this.#entry;
-    const { caller, kind, token } = this.#holder;
-    const proves = kind === 'function' && this.#loss === undefined && this.isProvedByRelease;
+    const { caller, token } = this;
+    const proves = this.#kind === 'function' && this.#loss === undefined && this.isProvedByRelease;
     const ifHeld = proves ? entry.place(token) : undefined;
     caller.onLoss = undefined;
     const closing = entry.home.close(options, ifHeld, () => entry.giveBack(token));
@@ -152,7 +149,7 @@ export class Hold implements Lock {
 /** Sends a due release, by default in the registry's own session, and feeds its result. */
 export async function release(
   entry: EntryDriver,
-  { caller, token }: Omit<Holder, 'kind'>,
+  { caller, token }: Pick<Hold, 'caller' | 'token'>,
   options: CallOptions | undefined,
   acting?: ActingSession,
 ): Promise<void> {

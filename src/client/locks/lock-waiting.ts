@@ -24,26 +24,20 @@ const TRUST_NODE_MS = 10_000;
 const HOLD_POLL_MS = 500;
 
 /**
- * Repeats `join` while a recovered cluster holds it back, up to the time `untilMs`. The pauses are
- * outside the client's queue of writes, so its other writes go on.
+ * Pauses before the next attempt if a recovered cluster has held the request back, and throws after
+ * any other error. The pause is outside the client's queue of writes, so its other writes go on.
  */
-export async function afterHold<T>(
+export async function pauseIfHeldBack(
   { environment }: RegistryCalls,
-  join: () => Promise<T>,
+  error: unknown,
   untilMs: number,
   end: WaitEnd,
-): Promise<T> {
-  for (;;) {
-    try {
-      return await join();
-    } catch (error) {
-      if (!isHeldBack(error)) throw error;
-      const leftMs = untilMs - environment.now();
-      if (leftMs <= 0) throw new HoldfastError('lock-timeout', (error as Error).message);
-      await pause(Math.min(leftMs, HOLD_POLL_MS), environment, end.signal);
-      end.throwIfEnded();
-    }
-  }
+): Promise<void> {
+  if (!isHeldBack(error)) throw error;
+  const leftMs = untilMs - environment.now();
+  if (leftMs <= 0) throw new HoldfastError('lock-timeout', (error as Error).message);
+  await pause(Math.min(leftMs, HOLD_POLL_MS), environment, end.signal);
+  end.throwIfEnded();
 }
 
 /**

@@ -22,8 +22,8 @@ const MAX_LOST = 65_536;
 /** The least number of new entries between two sweeps. */
 const SWEEP_STEP = 64;
 
-/** Receives the effects for one call. */
-export interface Caller {
+/** Receives the effects for one call. It is a class for the same reason as `Alarm`. */
+export class Caller {
   onTurn?: (() => void) | undefined;
   onLoss?: ((loss: Loss) => void) | undefined;
 }
@@ -58,7 +58,9 @@ export class Locks {
   }
 
   all(): EntryDriver[] {
-    return [...this.sessions.values()].flatMap(({ entries }) => [...entries]);
+    const all: EntryDriver[] = [];
+    for (const { entries } of this.sessions.values()) for (const one of entries) all.push(one);
+    return all;
   }
 
   /**

@@ -17,8 +17,8 @@ import { Hold } from './hold.ts';
 import { errorOf, sessionLost } from './lock-errors.ts';
 import { queuedToken } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
-import { afterHold, untilHeld } from './lock-waiting.ts';
-import type { Caller, EntryDriver } from './locks.ts';
+import { pauseIfHeldBack, untilHeld } from './lock-waiting.ts';
+import { Caller, type EntryDriver } from './locks.ts';
 
 type LockCommand = Extract<RegistryCommand, { type: 'lock' }>;
 
@@ -29,9 +29,13 @@ export function lockCommand(name: ByteString, request: LockRequest, level = 0): 
 }
 
 /** Returns the deadline for a request that a lock call sends now. */
-export function deadlineOf(calls: RegistryCalls, request: LockRequest): CallDeadline {
+export function deadlineOf(
+  calls: RegistryCalls,
+  request: LockRequest,
+  signal: StopSignal | undefined = request.options.signal,
+): CallDeadline {
   const timeoutMs = request.timeoutMs ?? calls.settings.requestTimeoutMs;
-  return { deadlineMs: calls.environment.now() + timeoutMs, signal: request.options.signal };
+  return { deadlineMs: calls.environment.now() + timeoutMs, signal };
 }
 
 /** One call, until it holds the lock or has left the queue. */
@@ -39,7 +43,7 @@ export class Attempt {
   readonly #entry: EntryDriver;
   readonly #acting: ActingSession;
   readonly #calls: RegistryCalls;
-  readonly #caller: Caller = { onTurn: undefined, onLoss: undefined };
+  readonly #caller = new Caller();
   readonly #end = new WaitEnd();
   #inDoubt: Prepared | undefined = undefined;
   /** The token that another client has taken in this session. */
@@ -74,9 +78,16 @@ export class Attempt {
       end.throwIfEnded();
       if (terms.delayMs > 0 && opened !== undefined) opened.hasLockDelay = true;
       if (first instanceof HoldfastError) throw first;
-      const { result } = first ?? (await afterHold(calls, () => this.#join(request), untilMs, end));
-      const { token, held } = resultOf(result, 'lock');
-      this.#feedResult(result, terms.delayMs);
+      let applied = first;
+      while (applied === undefined) {
+        try {
+          applied = await this.#join(request);
+        } catch (error) {
+          await pauseIfHeldBack(calls, error, untilMs, end);
+        }
+      }
+      const { token, held } = resultOf(applied.result, 'lock');
+      this.#feedResult(applied.result, terms.delayMs);
       if (!held) {
         // Only now, since `lock-timeout` promises that the cluster has reported the lock as taken.
         const hint = onQueued(end);
@@ -97,7 +108,7 @@ export class Attempt {
       if (!held || opened === undefined) entry.feed({ type: 'promoted', caller });
       end.throwIfEnded();
       this.#endFormerFences();
-      return new Hold(entry, { caller, kind, token }, terms.mode);
+      return new Hold(entry, caller, kind, token, terms.mode);
     } catch (error) {
       if (isGone(error) && end.error === undefined) this.#acting.gone();
       void this.#giveUp();
@@ -160,7 +171,7 @@ export class Attempt {
     const calls = this.#calls;
     const { name, home } = this.#entry;
     const command = lockCommand(name, request, calls.link.level);
-    const deadline = { ...deadlineOf(calls, request), signal: this.#end.signal };
+    const deadline = deadlineOf(calls, request, this.#end.signal);
     const propose = (): Promise<Applied> =>
       calls.proposeAs(command, this.#acting, deadline, false, (one) => (this.#inDoubt = one));
     if (home.opened !== undefined) return propose();
