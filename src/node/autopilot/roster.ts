@@ -24,6 +24,8 @@ const OLDEST_MS = Number.MAX_SAFE_INTEGER;
 interface Received {
   readonly offer: Offer;
   readonly atMs: number;
+  /** Whether its sender has since lost the connection that it had as a member. */
+  hasLeft?: boolean;
 }
 
 export class Roster {
@@ -85,8 +87,8 @@ export class Roster {
   }
 
   #spare(id: NodeId, nowMs: number): Candidate {
-    const { offer, atMs } = this.#offers.get(id)!;
-    const state = nowMs - atMs > this.#quietMs || this.isExcluded(id) ? 'quiet' : 'up';
+    const { offer, atMs, hasLeft } = this.#offers.get(id)!;
+    const state = hasLeft || nowMs - atMs > this.#quietMs || this.isExcluded(id) ? 'quiet' : 'up';
     const { address } = offer;
     return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
   }
@@ -104,8 +106,12 @@ export class Roster {
     const member = raft.membership.members[id]!;
     const progress = raft.progress[id];
     const isSelf = id === raft.id;
-    const offer = this.#offers.get(id)?.offer;
-    const { state: offered = 'up', isFilled = true, hasStoreFailed = false } = offer ?? {};
+    const received = this.#offers.get(id);
+    const {
+      state: offered = 'up',
+      isFilled = true,
+      hasStoreFailed = false,
+    } = received?.offer ?? {};
     const isActive = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
     // A member with a failed store counts as unresponsive: it responds to heartbeats, but
     // acknowledges no entry.
@@ -114,13 +120,17 @@ export class Roster {
     const silentMs = nowMs - this.#respondedAt.get(id)!;
     const role: ReplicaRole = isVoter(raft.membership, id) ? 'voter' : 'standby';
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
+    // A long election timeout allows for a blocked process, but that keeps its connections.
+    const isCut = silentMs > QUIET_MS && !this.#isConnected(id) && progress?.match !== 0;
+    if (received !== undefined) received.hasLeft = isCut && nowMs - received.atMs > QUIET_MS;
+    const isQuiet = role === 'voter' || received?.hasLeft || silentMs > this.#quietMs;
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
     else if (silentMs > this.#deadMs) state = 'dead';
     // A leaving replica that falls silent may have been killed, and more may follow. `late` makes
     // the plan replace it at once.
     else if (offered !== 'up') state = silentMs > this.#quietMs ? 'late' : offered;
-    else if (!responds && (role === 'voter' || silentMs > this.#quietMs)) state = 'quiet';
+    else if (!responds && isQuiet) state = 'quiet';
     const isUnreached = silentMs > this.#quietMs && progress?.match === 0;
     const isUnfit =
       (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > this.#quietMs);
