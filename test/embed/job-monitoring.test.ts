@@ -175,6 +175,8 @@ test('[JOB-45] each warning returns after ten minutes, and at most three queues 
   assert.deepEqual(namesAt(599_000), []);
   assert.deepEqual(namesAt(600_000), ['q95', 'q90', 'q85']);
   assert.deepEqual(namesAt(601_000, all.slice(0, 2)), ['q80']);
+  namesAt(602_000, [{ name: 'idle', used: 1, limit: 1, waiting: 0, dead: 0 }]);
+  assert.match(lines.join(), /Delete other data, or give/);
 });
 
 test('[JOB-42] the page gets only the queues that its user may read', async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MIB } from '../../src/base/index.ts';
-import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { connect, defineStateMachine, Holdfast, MemoryLogStore, ofType } from '../../src/index.ts';
 import { nodeBudgets } from '../../src/server/lifecycle/state-budget.ts';
 import { until } from '../support/until.ts';
 
@@ -45,4 +45,23 @@ test('[SRV-922] the limits of cluster and node are reported like quotas', async 
   await using client = await connect({ endpoints: [node.address] });
   for (let i = 0; i < 28; i++) await client.registry.put(`k${i}`, new Uint8Array(MIB / 32));
   assert.deepEqual(near(), ['state', 'maxSessions', 'maxClients']);
+});
+
+test('[SRV-922] so are the numbers of queues and of timers', async () => {
+  const alarms = defineStateMachine({
+    name: 'alarms',
+    command: ofType<null>(),
+    state: () => ({}),
+    apply: (_state, _command, { after }) => void after('1h', null),
+  });
+  const limits = { maxMachineTimers: 5 };
+  await using node = await Holdfast.start({ ...lone(), limits, machines: { alarms } });
+  await using client = await connect({ endpoints: [node.address] });
+  const near = async () => (await client.status())[0]!.status!.nearLimits;
+  await Promise.all(Array.from({ length: 799 }, (_, i) => node.jobs.queue(`q${i}`).add(null)));
+  for (let i = 0; i < 3; i++) await node.machine(alarms).propose(null);
+  assert.equal(await near(), undefined);
+  await node.jobs.queue('last').add(null);
+  await node.machine(alarms).propose(null);
+  assert.deepEqual(await near(), ['queues: 800 of 1000', 'maxMachineTimers of alarms: 4 of 5']);
 });

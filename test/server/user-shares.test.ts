@@ -120,6 +120,8 @@ test('[SRV-84] quotas and users near their limits are counted, and named to some
     ['heap', 0],
     ['maxSessions', 0],
     ['maxClients', 0],
+    ['queues', 0],
     ['maxMachineBytes', 0],
+    ['maxMachineTimers', 0],
   ]);
 });

@@ -1,7 +1,7 @@
 /** Finds the limits that are nearly used up, for the status and for one metric. */
 import { gauge, type Metric } from '../../metrics/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
-import { GUEST, type QueueUse, type RegistryView } from '../../registry/index.ts';
+import { GUEST, JOB_LIMITS, type QueueUse, type RegistryView } from '../../registry/index.ts';
 import { shownBytes } from '../requests/log-text.ts';
 import type { UserLimiter } from '../requests/user-limits.ts';
 
@@ -11,8 +11,9 @@ const NEAR = 0.9;
 const SHARED_NEAR = 0.8;
 /** The maximum number of nearly reached limits in the status. The fullest come first. */
 const MAX_SHOWN = 10;
+const OF_MACHINE = ['maxMachineBytes', 'maxMachineTimers'] as const;
 /** The limits of the cluster and the node. Anyone may see their use. */
-const SHARED = ['state', 'heap', 'maxSessions', 'maxClients', 'maxMachineBytes'] as const;
+const SHARED = ['state', 'heap', 'maxSessions', 'maxClients', 'queues', ...OF_MACHINE] as const;
 const KINDS = ['keys', 'bytes', 'sessions', 'writes', 'watches', 'queue', ...SHARED] as const;
 
 interface NearLimit {
@@ -44,6 +45,7 @@ function nearLimits(sources: LimitSources, shares: UserLimiter): readonly NearLi
   const registry = sources.registry.view;
   const { use, limits, counts, machineSizes } = registry;
   const { state, fullHeap: heap } = sources.node.status();
+  const queues = registry.jobs?.use() ?? [];
   const found: NearLimit[] = [];
   const add = (kind: NearLimit['kind'], name: string, used: number, limit: number): void => {
     const share = isShared(kind) ? SHARED_NEAR : NEAR;
@@ -53,8 +55,11 @@ function nearLimits(sources: LimitSources, shares: UserLimiter): readonly NearLi
   if (heap) found.push({ kind: 'heap', name: '', used: heap.usedBytes, limit: heap.limitBytes });
   add('maxSessions', '', counts.sessions, limits.maxSessions);
   add('maxClients', '', sources.connections?.clients ?? 0, sources.limits?.maxClients ?? 0);
-  for (const one of machineSizes)
-    add('maxMachineBytes', one.name, one.bytes, limits.maxMachineBytes);
+  add('queues', '', queues.length, JOB_LIMITS.queues);
+  for (const { name, bytes, timers, deadLetters } of machineSizes) {
+    add('maxMachineBytes', name, bytes, limits.maxMachineBytes);
+    add('maxMachineTimers', name, Math.max(timers, deadLetters), limits.maxMachineTimers);
+  }
   for (const { quota, keys, bytes } of use.quotas.all()) {
     add('keys', quota.prefix, keys, quota.maxKeys);
     add('bytes', quota.prefix, bytes, quota.maxBytes);
@@ -64,7 +69,7 @@ function nearLimits(sources: LimitSources, shares: UserLimiter): readonly NearLi
   }
   for (const { user, used } of shares.rates()) add('writes', user.name, used, user.writesPerSecond);
   for (const { user, used, limit } of shares.watches()) add('watches', user.name, used, limit);
-  for (const one of nearlyFull(registry.jobs?.use() ?? [])) found.push({ kind: 'queue', ...one });
+  for (const one of nearlyFull(queues)) found.push({ kind: 'queue', ...one });
   return found.toSorted(fullestFirst);
 }
 

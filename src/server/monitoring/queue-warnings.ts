@@ -39,10 +39,8 @@ export class QueueWarnings {
 function warningOf({ name, used, limit }: QueueUse, { waiting, dead }: QueueDetails): string {
   const share = `${Math.floor((100 * used) / limit)}% of ${(limit / MIB).toFixed(1)} MiB`;
   const held = `its ${waiting} waiting jobs and ${dead} dead letters take ${share}`;
-  const remedy =
-    dead > waiting
-      ? `Run \`holdfast jobs discard --all ${name}\`, set \`keep.dead\``
-      : 'Run more workers, discard jobs';
+  let remedy = waiting > 0 ? 'Run more workers, discard jobs' : 'Delete other data';
+  if (dead > waiting) remedy = `Run \`holdfast jobs discard --all ${name}\`, set \`keep.dead\``;
   return (
     `queue ${name} is nearly full: ${held}, beyond which \`add\` fails. That limit shrinks as ` +
     `other queues and keys grow. ${remedy}, or give the nodes more memory`
