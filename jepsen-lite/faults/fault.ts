@@ -281,6 +281,8 @@ export interface ApplyFault extends Timed {
  */
 export interface FullMemoryFault extends Timed {
   readonly type: 'fullMemory';
+  /** In a simulation, the id of a node whose program takes most of its heap meanwhile. */
+  readonly heapOf?: string;
 }
 
 /** A backup is taken from the node. The last backup is restored when the run is over. */

@@ -119,7 +119,7 @@ export function faultName(fault: Fault): string {
     case 'apply':
       return 'no memory for a command';
     case 'fullMemory':
-      return 'memory for the state filled';
+      return fault.heapOf ? `heap of ${fault.heapOf} filled` : 'memory for the state filled';
     case 'backup':
       return 'backup taken';
     case 'reinstall':

@@ -12,7 +12,7 @@ import type { Fault } from '../faults/fault.ts';
 import type { FaultTargets } from '../faults/fault-targets.ts';
 import { drawBootstrapFaults } from '../faults/bootstrap-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
-import { drawFullMemory } from '../faults/full-memory.ts';
+import { drawFullMemoryOrHeap } from '../faults/full-memory.ts';
 import { drawHolderPauses } from '../faults/holder-pauses.ts';
 import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
 import { drawLeaderChanges, drawReturns } from '../faults/leader-changes.ts';
@@ -98,7 +98,7 @@ function drawOfExtras(
     faults.push(...drawLostJournals(random('journals'), targets));
   }
   if (extras.includes('memory')) {
-    faults.push(...drawFullMemory(random('memory'), targets));
+    faults.push(...drawFullMemoryOrHeap(random('memory'), targets));
   }
   if (extras.includes('certificates')) {
     faults.push(...drawCertificateFaults(random('certificates'), targets));

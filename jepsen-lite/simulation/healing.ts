@@ -11,6 +11,7 @@ import type { Operator } from './operator.ts';
 import { UNFINISHED_REMEDY, type OwnPauses } from './own-pauses.ts';
 import { RandomSource, randomFor } from './random.ts';
 import { levelDifference } from './release-operator.ts';
+import { loweredLimit } from './state-budget.ts';
 import { LONGEST_PAUSE_MS } from './holder-pauses.ts';
 
 /** A healed quorum must accept a write and serve a read within this many election timeouts. */
@@ -197,6 +198,8 @@ export class Healing {
     if (!this.#operator.members.restore()) return 'the membership is not what it was';
     if (!clientsDone()) return UNFINISHED;
     if (!this.#operator.memory.isFree) return 'a client could not delete its keys, and write again';
+    const limit = loweredLimit(this.#cluster.running());
+    if (limit !== undefined) return limit;
     const level = levelDifference(this.#cluster);
     if (level !== undefined) return level;
     const running = this.#cluster.running();

@@ -173,7 +173,7 @@ export class FaultInjector {
       case 'transfer':
         return this.#operator.members.transfer(fault.to);
       case 'fullMemory':
-        return this.#operator.memory.fill();
+        return this.#operator.memory.fill(fault.heapOf);
       case 'membership':
         return this.#operator.members.change(fault);
       case 'raiseLevel':

@@ -40,6 +40,7 @@ export interface NodeParts {
   readonly program?: NodeProgram | undefined;
   /** Its memory budget for the state; unlimited if absent. */
   readonly stateBudget?: StateBudget | undefined;
+  readonly logBudget?: NodeOptions['logBudget'];
   readonly machine: MachineObserver;
   /** Observes the messages that it sends. */
   readonly traffic: NetworkObserver;
@@ -114,6 +115,7 @@ export class SimulatedNode {
       newestLevel,
       holdLevel: parts.holdsLevel,
       stateBudget: parts.stateBudget,
+      logBudget: parts.logBudget,
       environment: incarnation,
       settings: { ...defaultSettings, ...parts.settings },
       onApplied: () => this.#service?.applied(),

@@ -87,6 +87,7 @@ export class SimulatedProcess implements Environment {
   #waiting: (() => void)[] = [];
   /** The process is paused, and its events wait, until this time. */
   stalledUntil = 0;
+  liveHeap?: NonNullable<Environment['liveHeap']>;
 
   /**
    * Set `wakes` if promises await this process's timers: the simulation then runs promise callbacks

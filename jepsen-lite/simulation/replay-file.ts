@@ -118,7 +118,7 @@ const fault: z.ZodType<Fault> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('dns'), ...timed, delayMs: ms, fails: z.boolean() }),
   z.object({ type: z.literal('move'), ...onNode }),
   z.object({ type: z.literal('apply'), ...onNode }),
-  z.object({ type: z.literal('fullMemory'), ...timed }),
+  z.object({ type: z.literal('fullMemory'), ...timed, heapOf: z.string().exactOptional() }),
   z.object({ type: z.literal('backup'), ...onNode }),
   z.object({ type: z.literal('reinstall'), ...onNode }),
   z.object({ type: z.literal('certificate'), ...onNode }),

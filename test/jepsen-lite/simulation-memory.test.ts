@@ -13,3 +13,14 @@ test('[JEPSEN-301] a full state rejects writes, and takes them once keys are del
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.ok(record.sometimes.memoryFull! > 0);
 });
+
+test('[JEPSEN-301] [SRV-920] a full heap in any member stops growth for that time', async () => {
+  const extras = ['memory'] as const;
+  const overrides = { workload: 'register', nodes: 3, clients: 1, faultsMs: 5_000, extras };
+  for (const heapOf of ['n1', 'n2', 'n3']) {
+    const faults: Fault[] = [{ type: 'fullMemory', atMs: 100, forMs: 4_000, heapOf }];
+    const { record } = await runSimulation({ seed: 6, overrides, faults });
+    assert.equal(outcomeOf(record), 'passed', record.violation?.message);
+    assert.ok(record.sometimes.memoryFull! > 0, heapOf);
+  }
+});
