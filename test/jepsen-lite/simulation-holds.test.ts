@@ -29,7 +29,8 @@ const planted = process.env['TEST_QUICK'] === '1' ? BUGS.slice(0, 1) : BUGS;
 
 test(`[JEPSEN-470] it finds the planted bugs ${planted.join(', ')}`, { skip }, async () => {
   const options = ['--only', planted.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
-  const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
+  // With some seeds, a failed call reveals `hold-nested` before the checker of holds has run.
+  const { code, stdout, stderr } = await runJepsenLite('mutants', '--first-seed', '2', ...options);
   const lines = stdout.trim().split('\n').slice(0, -1);
   const found = lines.map((line) => JSON.parse(line).outcome.check);
   assert.deepEqual(found, Array(planted.length).fill('holds'), stderr);
