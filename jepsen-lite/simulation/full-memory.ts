@@ -44,8 +44,9 @@ export class FullMemory {
     const serves = this.#cluster.running().some(({ openChannel }) => openChannel !== undefined);
     if (!serves) return nothing('no node serves the registry');
     if (this.#step !== undefined) return nothing('the memory is still full');
-    this.#step = 'fill';
     this.#crowded = this.#cluster.running().find(({ id }) => id === heapOf);
+    if (this.#crowded?.id !== heapOf) return nothing(`${heapOf} is down`);
+    this.#step = 'fill';
     if (this.#crowded !== undefined) occupyHeap(this.#crowded, PROGRAM_HEAP_SHARE);
     this.#client ??= this.#clients.addBeside('filler', [...hosts.keys()]);
     void this.#work(this.#client);

@@ -24,3 +24,15 @@ test('[JEPSEN-301] [SRV-920] a full heap in any member stops growth for that tim
     assert.ok(record.sometimes.memoryFull! > 0, heapOf);
   }
 });
+
+test('[JEPSEN-301] nothing is filled in place of the heap of a node that is down', async () => {
+  const extras = ['memory'] as const;
+  const overrides = { workload: 'register', nodes: 3, clients: 1, faultsMs: 5_000, extras };
+  const faults: Fault[] = [
+    { type: 'crash', atMs: 50, forMs: 200, node: 'n2', whilePending: false, power: false },
+    { type: 'fullMemory', atMs: 100, forMs: 4_000, heapOf: 'n2' },
+  ];
+  const { record } = await runSimulation({ seed: 3, overrides, faults });
+  assert.equal(outcomeOf(record), 'passed', record.violation?.message);
+  assert.equal(record.sometimes.memoryFull ?? 0, 0);
+});
