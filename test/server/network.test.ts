@@ -61,6 +61,29 @@ test('[SRV-30] a client is welcomed, and the responses of one turn share one wri
   assert.ok(client.responses.every((response) => response.type === 'ok'));
 });
 
+function propose(id: number): Request {
+  return { type: 'propose', id, timeoutMs: 0, command: put('k', 'v') };
+}
+
+test("[SRV-30] a client's last response leaves before others' commands are applied", async () => {
+  await using service = await NetworkService.start();
+  using first = await NetworkClient.connect(service);
+  using second = await NetworkClient.connect(service);
+  const writtenAt: number[] = [];
+  const socket = service.accepted[0]!;
+  const write = socket.write.bind(socket);
+  socket.write = (chunk: string | Uint8Array): boolean => {
+    writtenAt.push(service.node.appliedIndex);
+    return write(chunk);
+  };
+  first.send(propose(1), propose(2), propose(3));
+  await until('its requests arrive', () => service.node.status().pendingCommands === 3);
+  second.send(propose(1));
+  await asked(service, 4);
+  await until('all responses come', () => first.responses.length + second.responses.length === 4);
+  assert.deepEqual(writtenAt, [3]);
+});
+
 test('[SRV-62] many requests that arrive together are handled in several turns', async () => {
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);

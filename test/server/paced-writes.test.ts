@@ -32,3 +32,17 @@ test('[SRV-53] few writes leave at once', async () => {
   await new Promise<void>((resolve) => process.nextTick(resolve));
   assert.equal(written.length, 100);
 });
+
+test('[SRV-53] early writes take 5 ms of a tick at most', async () => {
+  let time = 0;
+  const paced = new PacedWrites(() => time);
+  for (let tick = 0; tick < 2; tick++) {
+    let early = 0;
+    for (let client = 0; client < 12; client++, time++) {
+      paced.addWrite(() => undefined);
+      if (paced.allowsEarlyWrite) early++;
+    }
+    assert.equal(early, 5);
+    await nextTurn();
+  }
+});

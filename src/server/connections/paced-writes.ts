@@ -16,6 +16,7 @@ export class PacedWrites {
   readonly #now: () => number;
   #due: Write[] = [];
   #late: Write[] = [];
+  #firstDueAt = -Infinity;
 
   constructor(now: () => number) {
     this.#now = now;
@@ -25,9 +26,15 @@ export class PacedWrites {
    * Schedules a socket write for the next tick, or a later iteration if the time budget runs out.
    */
   readonly addWrite = (write: Write): void => {
-    if (this.#due.length === 0) nextTick(this.#writeDue);
-    this.#due.push(write);
+    if (this.#due.push(write) > 1) return;
+    this.#firstDueAt = this.#now();
+    nextTick(this.#writeDue);
   };
+
+  /** Whether a socket may be written before its scheduled write: for `WRITING_MS` of each tick. */
+  get allowsEarlyWrite(): boolean {
+    return this.#now() < this.#firstDueAt + WRITING_MS;
+  }
 
   readonly #writeDue = (): void => {
     const writes = this.#due;

@@ -206,6 +206,10 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     this.#added();
   }
 
+  flush(): void {
+    if (!this.#closed && this.#hooks.writes.allowsEarlyWrite) this.#frames.flush();
+  }
+
   #added(): void {
     const queued = this.#frames.queuedBytes;
     if (queued >= this.#noticeBytes) this.#applyBackpressure(queued);

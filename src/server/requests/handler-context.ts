@@ -95,6 +95,8 @@ export interface ResponseSink extends WatchTarget {
   readonly connection?: TrackedConnection | undefined;
   /** Whether watch events may be sent now; `writable` by default. */
   readonly takesEvents?: boolean;
+  /** Asks to write the queued responses now, since no further one can share their write. */
+  flush?(): void;
   /** Disconnects the client for a protocol violation, and sends it the reason if possible. */
   abandon(reason: string): void;
 }
