@@ -83,10 +83,16 @@ export function checkDashValue(program: Command, args: readonly string[]): void 
   if (suspect === undefined || (!missing.required && suspect.startsWith('--'))) return;
   const name = path.map((one) => one.name()).join(' ');
   const usage = expected.map((one) => one.name().toUpperCase()).join(' ');
-  const rule = `'${oneLine(suspect, 40)}' is read as an option, so <${missing.name()}> is missing`;
+  const shown = oneLine(withoutValue(suspect), 40);
+  const rule = `'${shown}' is read as an option, so <${missing.name()}> is missing`;
   const example = `\`${name} [options] -- ${usage}\``;
   const remedy = `write -- before arguments that begin with a dash: ${example}`;
   throw usageError(`${rule}; ${remedy}; see ${name} --help`);
+}
+
+/** Hides the value of a mistaken `--name=value` for a message, since it may be a secret. */
+export function withoutValue(word: string): string {
+  return word.replace(/=.+/s, '=...');
 }
 
 /** Whether a word looks like an option. A negative number does not. */

@@ -2,7 +2,7 @@
 import { CommanderError, type Command } from 'commander';
 import { printable } from '../base/index.ts';
 import { watchOutput } from './broken-output.ts';
-import { checkDashValue, separateCommand, separateOptions } from './command-words.ts';
+import { checkDashValue, separateCommand, separateOptions, withoutValue } from './command-words.ts';
 import { EXIT, errorJson, errorLine, exitCodeOf, usageJson } from './exit.ts';
 import { resolvePaths } from './paths.ts';
 
@@ -62,6 +62,7 @@ function oneLine(text: string, command: string): string {
   const complaint = text
     .trim()
     .replace(/^error: /, '')
+    .replace(/(?<=^unknown option ').*(?=')/s, withoutValue)
     .replace(
       /^command-argument value (.*) is invalid for argument ('\w+')/,
       'argument $2 cannot be $1',

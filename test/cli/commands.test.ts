@@ -376,6 +376,14 @@ test('[CLI-203] session close ends all sessions of one client', async () => {
   await rejected(2, /not both/, 'session', 'close', ids[0]!, ...client);
 });
 
+test('no message shows the value of a mistaken --secret=', async () => {
+  for (const command of [[], ['serve'], ['put', 'key'], ['lock', 'name']]) {
+    await rejected(2, /^(?!.*hunter).*'--secret=\.\.\.'/s, ...command, "--secret=it's=hunter2");
+  }
+  await rejected(2, /'--password=\.\.\.'/, 'status', '--password=hunter2');
+  await rejected(2, /'secret=\.\.\.'/, 'serve', '--set', 'secret=hunter2');
+});
+
 test('[CLI-775] a value that begins with a dash is stored after --, as errors say', async () => {
   const wayOut = /is read as an option, .* write -- before arguments that begin with a dash/;
   for (const value of ['-Xmx2g', '--verbose', '-w', '-wide', '--version', '-h', '-----BEGIN\nx']) {
