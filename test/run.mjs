@@ -209,6 +209,7 @@ const LONG = [
   'test/process/typed-settings.test.ts',
   'test/runner/ci-script.test.ts',
   'test/service/one-machine.test.ts',
+  'test/service/runbooks.test.ts',
   'test/service/scripts.test.ts',
 ];
 /**

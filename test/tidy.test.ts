@@ -83,7 +83,18 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/protocol',
     'src/registry',
   ],
+  'src/settings': [
+    'src/base',
+    'src/system',
+    'src/log-store',
+    'src/node',
+    'src/registry',
+    'src/protocol',
+    'src/server',
+    'src/client',
+  ],
   'src/embed': [
+    'src/settings',
     'adapters/s3',
     'src/backups',
     'src/log-store',
@@ -112,6 +123,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/embed',
   ],
   'src/cli': [
+    'src/settings',
     'src/backups',
     'src',
     'src/embed',

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import { defaultLimits, Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { SETTING_TABLES } from '../../src/setting-tables.ts';
+import { SETTING_TABLES } from '../../src/settings/setting-tables.ts';
 import { commentText } from './declarations.ts';
 import { inCells, type Page } from './page.ts';
 import type { Entry } from './public-api.ts';

@@ -1,5 +1,7 @@
 /** Settings and limits as typed on the command line: `name=value`. */
+import { ambiguousNumberError } from '../settings/ambiguous-number.ts';
 import { usageError } from './exit.ts';
+import { withoutValue } from './command-words.ts';
 
 type Settings = Record<string, number | boolean>;
 
@@ -15,24 +17,14 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
     const value = text === 'true' ? true : text === 'false' ? false : Number(text);
     if (at <= 0 || text === '' || Number.isNaN(value)) {
       const rule = 'name=number, name=true or name=false; a number takes no unit';
-      throw usageError(`${where}: '${pair}' is not ${rule}`);
+      const shown = /^[^=]*(secret|password|token)=/i.test(pair) ? withoutValue(pair) : pair;
+      throw usageError(`${where}: '${shown}' is not ${rule}`);
     }
     const problem = ambiguousNumberError(text);
     if (problem !== undefined) throw usageError(`${where}: ${problem}`);
     settings[pair.slice(0, at).trim()] = value;
   }
   return settings;
-}
-
-/**
- * Returns an error message for a number such as `1.000`, which many countries read as a thousand;
- * undefined for an unambiguous number.
- */
-export function ambiguousNumberError(typed: string): string | undefined {
-  const text = typed.trim();
-  if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;
-  const whole = text.replace('.', '');
-  return `'${text}' may mean ${whole} or a fraction: write ${whole}, or ${text}0 for the fraction`;
 }
 
 /** Writes a parsed value as text again, in a form that is not ambiguous: 80.125 is `80.1250`. */

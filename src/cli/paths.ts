@@ -1,7 +1,7 @@
 /** Expands the paths in flags, arguments, variables and settings as a shell would. */
 import type { Command } from 'commander';
-import { printable } from '../base/index.ts';
-import { findShellSyntax } from '../system/typed-path.ts';
+import { takesPath } from '../settings/table.ts';
+import { expandPath, findShellSyntax } from '../system/typed-path.ts';
 import { usageError } from './exit.ts';
 
 type Warn = (text: string) => void;
@@ -9,23 +9,13 @@ type Warn = (text: string) => void;
 const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`);
 
 /**
- * Returns `path` expanded as a shell would have done it. If a file with the unexpanded name exists,
- * returns that name instead, with a warning.
- * @param origin where the path comes from, such as `--data` or `node.yaml:7`
+ * `expandPath` for a command, which fails where a shell would be needed.
  * @throws ExitError if the path cannot be expanded
  */
 export function expandedPath(origin: string, path: string, warn: Warn = toStderr): string {
-  const suspect = findShellSyntax(path);
-  if (suspect === undefined) return path;
-  const { description, meant, isLiteral } = suspect;
-  if (isLiteral) {
-    const other = meant === undefined ? '' : `, and not '${printable(meant)}'`;
-    warn(
-      `${origin}: ${description}, but a file or directory of that name exists: it is used${other}`,
-    );
-    return path;
-  }
-  if (meant !== undefined) return meant;
+  const expanded = expandPath(origin, path, warn);
+  if (expanded !== undefined) return expanded;
+  const { description } = findShellSyntax(path)!;
   const remedy = 'write the plain path (such a name is taken literally only if it exists)';
   throw usageError(`${origin}: ${description}, which cannot be resolved here: ${remedy}`);
 }
@@ -34,11 +24,6 @@ export function expandedPath(origin: string, path: string, warn: Warn = toStderr
 export function pathInVariable(name: string, warn?: Warn): string | undefined {
   const path = process.env[name] ?? '';
   return path.trim() === '' ? undefined : expandedPath(name, path, warn);
-}
-
-/** Whether an option or argument takes paths, according to its placeholder in the help. */
-export function takesPath(usage: string): boolean {
-  return /<(?:files?|directory)(?:\.\.\.)?>$/.test(usage);
 }
 
 /** Applies `expandedPath` to the path options and arguments of a command that is about to run. */

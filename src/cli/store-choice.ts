@@ -5,20 +5,19 @@ import { join } from 'node:path';
 import { checkDriverVersion } from '../../adapters/sqlite/driver-version.ts';
 import { HoldfastError } from '../base/index.ts';
 import {
+  STORE_KINDS,
   STORE_MARKER,
   STORE_NAMES,
   storeKindsIn,
   type DurableKind,
+  type StoreKind,
 } from '../log-store/data-directory.ts';
 import { makeDirectory } from '../log-store/directory.ts';
 import { driverFailure } from '../log-store/errors.ts';
 import type { LogStore } from '../log-store/index.ts';
 import { usageError } from './exit.ts';
 
-export { storeKindsIn, STORE_NAMES, type DurableKind };
-
-export type StoreKind = DurableKind | 'memory';
-export const STORE_KINDS: readonly StoreKind[] = ['sqlite', 'level', 'file', 'memory'];
+export { storeKindsIn, STORE_NAMES, type DurableKind, type StoreKind };
 
 export function parseStoreKind(text: string): StoreKind {
   const found = STORE_KINDS.find((kind) => kind === text);

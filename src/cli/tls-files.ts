@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { PemTexts } from '../protocol/index.ts';
-import type { ConfigValues } from './config/schema.ts';
+import type { ConfigValues } from '../settings/schema.ts';
 import { usageError } from './exit.ts';
 
 /** The options `--tls-ca`, `--tls-cert` and `--tls-key` of every command: names of PEM files. */

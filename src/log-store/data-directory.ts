@@ -8,6 +8,8 @@ import { HoldfastError } from '../base/index.ts';
 import { checkPath } from '../system/typed-path.ts';
 
 export type DurableKind = 'sqlite' | 'level' | 'file';
+export type StoreKind = DurableKind | 'memory';
+export const STORE_KINDS: readonly StoreKind[] = ['sqlite', 'level', 'file', 'memory'];
 
 /** The name of the file or directory of each kind of store. */
 export const STORE_NAMES: Readonly<Record<DurableKind, string>> = {

@@ -1,18 +1,18 @@
 /**
- * Validates all settings of `serve`. Values arrive as text from every source, so each setting has
- * the same rule everywhere. Loading this file loads the node.
+ * Validates the settings of `serve` and of services. Values arrive as text from every source, so
+ * each setting has the same rule everywhere.
  */
 import { z } from 'zod';
-import type { NodeSettings, RegistryLimits, ServiceLimits } from '../../index.ts';
 import {
   LOG_LEVELS,
   mapSettings,
   messageOf,
+  parseDiscover,
   type NumberRange,
   type Setting,
-} from '../../base/index.ts';
-import { discoveryOf } from '../../client/link/discovery.ts';
-import { parseDuration } from '../../client/values/arguments.ts';
+} from '../base/index.ts';
+import { discoveryOf } from '../client/link/discovery.ts';
+import { parseDuration } from '../client/values/arguments.ts';
 import {
   addressSchema,
   ETCD_VERSION,
@@ -20,12 +20,14 @@ import {
   nodeIdSchema,
   parseCreate,
   parseSwitch,
-} from '../../protocol/index.ts';
-import { SETTING_TABLES } from '../../setting-tables.ts';
-import { ambiguousNumberError } from '../node-settings.ts';
-import { parseDiscover } from '../../base/address-lists.ts';
-import { STORE_KINDS } from '../store-choice.ts';
-import { FLAGS, type Flag, type FlagValues, type RuleValues } from './flags.ts';
+} from '../protocol/index.ts';
+import { STORE_KINDS } from '../log-store/data-directory.ts';
+import type { NodeSettings } from '../node/index.ts';
+import type { RegistryLimits } from '../registry/index.ts';
+import type { ServiceLimits } from '../server/index.ts';
+import { ambiguousNumberError } from './ambiguous-number.ts';
+import { GROUP_TABLES } from './setting-tables.ts';
+import { FLAGS, type Flag, type FlagValues, type RuleValues } from './table.ts';
 
 const text = z.string('it must be a single value, not a mapping');
 
@@ -110,7 +112,7 @@ const RULES: { readonly [Name in keyof RuleValues]: z.ZodType<RuleValues[Name]> 
   logLevel: oneOf(LOG_LEVELS).optional(),
 };
 
-function ruleOf({ rule, default: value }: Flag): z.ZodType {
+export function ruleOf({ rule, default: value }: Flag): z.ZodType {
   const schema: z.ZodType = typeof rule === 'string' ? RULES[rule] : oneOf(rule).optional();
   return value === undefined ? schema : schema.default(value);
 }
@@ -140,25 +142,10 @@ function rulesOf(table: Readonly<Record<string, Setting>>): Record<string, z.Zod
   );
 }
 
-// Omit the client limit `maxCommandBytes`, which is derived from the node setting of the same name.
-const { maxCommandBytes: _, ...clientLimits } = SETTING_TABLES.serviceLimits;
-
-const ofFlags = mapSettings<string, Flag, z.ZodType>(FLAGS, ruleOf);
-const ofNode = rulesOf(SETTING_TABLES.settings);
-const ofCluster = rulesOf(SETTING_TABLES.limits);
-const ofClients = rulesOf(clientLimits);
-
-const shape = { ...ofFlags, ...ofNode, ...ofCluster, ...ofClients };
-/** The cast is safe because the shape and `ConfigValues` are derived from the same tables. */
-export const configSchema = z.object(shape) as z.ZodType as z.ZodType<ConfigValues>;
-
-/** The names of all settings, as flags, `--set` and files write them. */
-export const SETTING_NAMES: readonly string[] = Object.keys(shape);
-
-/** The setting names that belong in each nested option of `Holdfast.start`. */
-export const GROUPS: Readonly<Record<'settings' | 'limits' | 'serviceLimits', readonly string[]>> =
-  {
-    settings: Object.keys(ofNode),
-    limits: Object.keys(ofCluster),
-    serviceLimits: Object.keys(ofClients),
-  };
+/** Builds the schema of all settings. A service needs only `ruleOf`, so an import does not. */
+export function configSchema(): z.ZodType<ConfigValues> {
+  const shape = mapSettings<string, Flag, z.ZodType>(FLAGS, ruleOf);
+  for (const table of Object.values(GROUP_TABLES)) Object.assign(shape, rulesOf(table));
+  // The cast is safe because the shape and `ConfigValues` are derived from the same tables.
+  return z.object(shape) as z.ZodType as z.ZodType<ConfigValues>;
+}

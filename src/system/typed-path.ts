@@ -75,6 +75,27 @@ export function findShellSyntax(path: string): SuspectPath | undefined {
   };
 }
 
+/**
+ * Returns `path` expanded as a shell would have done it, or undefined if that is impossible here.
+ * If a file with the unexpanded name exists, returns that name instead, with a warning.
+ * @param origin where the path comes from, such as `--data` or `node.yaml:7`
+ */
+export function expandPath(
+  origin: string,
+  path: string,
+  warn: (text: string) => void,
+): string | undefined {
+  const suspect = findShellSyntax(path);
+  if (suspect === undefined) return path;
+  const { description, meant, isLiteral } = suspect;
+  if (!isLiteral) return meant;
+  const other = meant === undefined ? '' : `, and not '${printable(meant)}'`;
+  warn(
+    `${origin}: ${description}, but a file or directory of that name exists: it is used${other}`,
+  );
+  return path;
+}
+
 /** The path up to the end of its last part that a rule matches. */
 function suspectPrefixOf(path: string): string {
   const matches = RULES.flatMap(({ pattern }) => [...path.matchAll(pattern)]);

@@ -5,12 +5,12 @@ import { Command } from 'commander';
 import { HoldfastError } from '../../src/base/index.ts';
 import { withServeFlags } from '../../src/cli/config/flags.ts';
 import { checkConfig } from '../../src/cli/config/load.ts';
-import { GROUPS, SETTING_NAMES } from '../../src/cli/config/schema.ts';
+import { GROUPS, SETTING_NAMES } from '../../src/settings/setting-tables.ts';
 import { fromFlags } from '../../src/cli/config/sources.ts';
 import { startOptions } from '../../src/cli/config/start-options.ts';
 import { ExitError } from '../../src/cli/exit.ts';
 import { defaultSettings, Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { SETTING_TABLES } from '../../src/setting-tables.ts';
+import { SETTING_TABLES } from '../../src/settings/setting-tables.ts';
 import { runCli } from './run-cli.ts';
 
 const NODE = { id: 'a', listen: '127.0.0.1:7400', store: new MemoryLogStore() };

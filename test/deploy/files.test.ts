@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { parseConfig } from '../../src/cli/config/config-file.ts';
 import { checkConfig } from '../../src/cli/config/load.ts';
-import { SETTING_NAMES } from '../../src/cli/config/schema.ts';
+import { SETTING_NAMES } from '../../src/settings/setting-tables.ts';
 import { fromEnvironment } from '../../src/cli/config/sources.ts';
 import { startOptions } from '../../src/cli/config/start-options.ts';
 import { defaultSettings, Holdfast, MemoryLogStore } from '../../src/index.ts';

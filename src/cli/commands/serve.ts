@@ -148,7 +148,6 @@ async function startNode(
       store,
       log: (level, line) =>
         log.write(level, line.startsWith('tls.') ? withFileNames(line, tlsFiles(values)) : line),
-      logLevel: values['log-level'],
       ...(signal && { signal }),
     });
   };

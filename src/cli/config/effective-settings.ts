@@ -1,8 +1,8 @@
 /** Lists every setting of `serve` with its effective value and its source. */
 import { defaultLimits, type StartOptions } from '../../index.ts';
-import { isSecret } from './flags.ts';
+import { SETTING_NAMES } from '../../settings/setting-tables.ts';
+import { isSecret } from '../../settings/table.ts';
 import type { Config } from './load.ts';
-import { SETTING_NAMES } from './schema.ts';
 import type { Source } from './sources.ts';
 import { checkOptions, startOptions } from './start-options.ts';
 

@@ -1,13 +1,16 @@
 /** Loads the configuration of `serve`. The precedence is: flags, environment, file, defaults. */
 import type { Command } from 'commander';
+import { configSchema, type ConfigValues } from '../../settings/schema.ts';
+import { SETTING_NAMES } from '../../settings/setting-tables.ts';
+import { PATH_NAMES } from '../../settings/table.ts';
+import { unknownVariable, variableOf } from '../../settings/variable-names.ts';
 import { usageError } from '../exit.ts';
 import { expandedPath, pathInVariable } from '../paths.ts';
 import { parsePeers } from '../peers.ts';
 import { usualStoreKind } from '../store-choice.ts';
-import { PATH_NAMES } from './flags.ts';
-import { variableOf } from './names.ts';
-import { configSchema, SETTING_NAMES, type ConfigValues } from './schema.ts';
 import { fromEnvironment, fromFlags, type Given, type RawValue, type Settings } from './sources.ts';
+
+const SCHEMA = configSchema();
 
 export interface Config {
   readonly values: ConfigValues;
@@ -24,7 +27,7 @@ export async function loadConfig(command: Command): Promise<Config> {
   const notices: string[] = [];
   const flags = fromFlags(command, SETTING_NAMES);
   const variables = fromEnvironment(process.env, SETTING_NAMES, (variable) => {
-    notices.push(`${variable} is not a Holdfast setting and has no effect: correct or unset it`);
+    notices.push(unknownVariable(variable));
   });
   const { config: named } = command.opts<{ config?: string }>();
   const warn = (text: string): void => void notices.push(text);
@@ -73,7 +76,7 @@ export function checkConfig(
   const data = given.get('data')?.value;
   const store = usualStoreKind(typeof data === 'string' ? data : undefined);
   const raw = [...given].map(([name, one]) => [name, valueOf(name, one)]);
-  const checked = configSchema.safeParse({ store, ...Object.fromEntries(raw) });
+  const checked = SCHEMA.safeParse({ store, ...Object.fromEntries(raw) });
   if (checked.success) return { values: checked.data, given };
   const faults = checked.error.issues.map(({ path: [name], message }) => {
     const { source, place } = given.get(String(name))!;

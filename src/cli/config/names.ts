@@ -1,14 +1,6 @@
-/** The names of settings in each source, and the errors for names that do not exist. */
+/** The errors for names of settings that do not exist. */
 import { nearestName } from '../../base/index.ts';
 import { usageError, type ExitError } from '../exit.ts';
-
-export const PREFIX = 'HOLDFAST_';
-
-/** The variable for a setting: `electionTimeoutMs` is HOLDFAST_ELECTION_TIMEOUT_MS. */
-export function variableOf(name: string): string {
-  const words = name.replaceAll(/([a-z])([A-Z])/g, '$1_$2').replaceAll('-', '_');
-  return `${PREFIX}${words.toUpperCase()}`;
-}
 
 /** The error for an unknown setting, which suggests the most similar name. */
 export function unknownSetting(

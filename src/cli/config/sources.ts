@@ -1,10 +1,16 @@
 /** Collects the settings of `serve` from its flags and from the environment, as they were typed. */
 import type { Command } from 'commander';
-import { nearestName } from '../../base/index.ts';
+import { FLAG_NAMES, OTHER_VARIABLES } from '../../settings/table.ts';
+import {
+  nearestVariable,
+  ownVariables,
+  PREFIX,
+  variableOf,
+  type Variables,
+} from '../../settings/variable-names.ts';
 import { usageError } from '../exit.ts';
 import { parseSettings, settingText } from '../node-settings.ts';
-import { FLAG_NAMES } from './flags.ts';
-import { PREFIX, unknownSetting, variableOf } from './names.ts';
+import { unknownSetting } from './names.ts';
 
 export type Source = 'flag' | 'environment' | 'file' | 'default';
 
@@ -50,50 +56,28 @@ function isFlag(name: string): boolean {
 }
 
 /**
- * Matches the `HOLDFAST_` variables that are not settings of `serve`: `HOLDFAST_CONFIG`, and those
- * of other commands and of tests.
- */
-const OTHERS = new RegExp(
-  '^HOLDFAST_(?:CONFIG|ENDPOINTS|USER(?:_TOKEN_FILE)?|PASSWORD_FILE|' +
-    'LOCK_(?:NAME|SESSION|TOKEN|MARKS)|CONFORMANCE_LONG)$',
-);
-/**
- * Matches the variables that Kubernetes sets in every pod when a service is called `holdfast` or
- * `holdfast-...`.
- */
-const OF_SERVICES = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
-
-/**
- * Reads the settings from environment variables. An empty variable counts as unset, as in
- * `HOLDFAST_ADVERTISE=${ADDRESS:-}`.
+ * Reads the settings from environment variables.
  *
  * @param ignored is called for a variable that resembles no setting: it may belong to a script
  * @throws ExitError for a misspelt name
  */
 export function fromEnvironment(
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Variables,
   names: readonly string[],
   ignored: (variable: string) => void,
 ): Settings {
   const known = new Map(names.map((name) => [variableOf(name), name]));
-  const short = [...known.keys(), 'HOLDFAST_SECRET'].map((variable) =>
-    variable.slice(PREFIX.length),
-  );
   const settings: Settings = new Map();
-  for (const [variable, value = ''] of Object.entries(environment)) {
+  for (const [variable, value] of ownVariables(environment)) {
     const name = known.get(variable);
-    // The secret is no setting, so that nothing can print it. `secretOption` reads it.
-    if (value === '' || variable === 'HOLDFAST_SECRET') continue;
     if (name !== undefined) {
       settings.set(name, { value, source: 'environment', place: variable });
       continue;
     }
-    if (!variable.startsWith(PREFIX) || OTHERS.test(variable) || OF_SERVICES.test(variable)) {
-      continue;
-    }
-    const meant = nearestName(variable.slice(PREFIX.length), short);
+    if (variable in OTHER_VARIABLES) continue;
+    const meant = nearestVariable(variable, [...known.keys(), 'HOLDFAST_SECRET']);
     if (meant !== undefined) {
-      const remedy = `did you mean ${PREFIX}${meant}?`;
+      const remedy = `did you mean ${meant}?`;
       const rule = 'Rename the variable if it is not for Holdfast';
       throw usageError(`there is no setting ${variable}; ${remedy} ${rule}`);
     }
@@ -109,7 +93,7 @@ export function fromEnvironment(
 export function withoutSettings(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const others = Object.entries(environment).filter(
     ([variable]) =>
-      !variable.startsWith(PREFIX) || (OTHERS.test(variable) && variable !== 'HOLDFAST_CONFIG'),
+      !variable.startsWith(PREFIX) || OTHER_VARIABLES[variable]?.includes('serve') === false,
   );
   return Object.fromEntries(others);
 }

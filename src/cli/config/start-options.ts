@@ -1,19 +1,20 @@
 /** Turns the configuration of `serve` into the options of `Holdfast.start`. */
-import { HoldfastError, parseDiscover } from '../../base/index.ts';
+import { HoldfastError } from '../../base/index.ts';
 import {
   Holdfast,
   MemoryLogStore,
   type CheckedOptions,
-  type HttpOptions,
   type RegistryNodeOptions,
   type ReplicaOptions,
   type ServerTls,
 } from '../../index.ts';
 import { secretFromVariables, secretInFile } from '../../protocol/index.ts';
+import { optionsOf } from '../../settings/options.ts';
+import type { ConfigValues } from '../../settings/schema.ts';
+import { GROUPS } from '../../settings/setting-tables.ts';
 import { readTlsFiles, tlsFiles } from '../tls-files.ts';
 import { usageError } from '../exit.ts';
 import { readText } from '../text-file.ts';
-import { GROUPS, type ConfigValues } from './schema.ts';
 import type { Given } from './sources.ts';
 
 /**
@@ -24,24 +25,14 @@ export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'> | Omit<ReplicaO
 
 /** Builds the start options except for TLS, whose files `tlsOptions` reads. */
 export function startOptions(values: ConfigValues): OptionsOfConfig {
-  const { discover, advertise, 'skip-entry': skipped } = values;
   return {
-    ...(discover === undefined ? ofFixedNode(values) : ofReplica(values, discover)),
+    ...optionsOf(values),
+    ...(values.discover === undefined && ofFixedNode(values)),
     clusterName: values.cluster,
-    ...(advertise === undefined ? {} : { advertise }),
     settings: pick(values, GROUPS.settings),
     limits: pick(values, GROUPS.limits),
     serviceLimits: pick(values, GROUPS.serviceLimits),
-    holdLevel: values['hold-level'],
-    ...(skipped === undefined ? {} : { skipEntries: skipped.split(',') }),
-    ...(values.audit === undefined ? {} : { audit: values.audit }),
-    ...(values.insecure === undefined ? {} : { insecure: values.insecure }),
-    backups: values.backups,
-    backupInterval: values['backup-interval'],
-    http: httpOf(values),
-    etcd: values.etcd,
-    etcdVersion: values['etcd-version'],
-  };
+  } as OptionsOfConfig;
 }
 
 function ofFixedNode(
@@ -54,33 +45,6 @@ function ofFixedNode(
     peers: join === true ? {} : (peers ?? { [id]: advertise ?? listen }),
     ...(route === undefined ? {} : { routes: route }),
   };
-}
-
-function ofReplica(values: ConfigValues, discover: string): Omit<ReplicaOptions, 'store'> {
-  const { listen, create = false, voters, zone, 'hand-over': handOver, restore } = values;
-  return {
-    discover: parseDiscover(discover),
-    create: typeof create === 'string' ? new Date(create) : create,
-    zone,
-    ephemeral: values.ephemeral,
-    manualRecovery: values['manual-recovery'],
-    restore,
-    ...(listen === undefined ? {} : { listen }),
-    ...(voters === undefined ? {} : { voters }),
-    ...(handOver === undefined ? {} : { handOver: handOver === '0' ? 0 : handOver }),
-  };
-}
-
-/** Builds the option `http`. The value `on` serves HTTP on the node's own port. */
-function httpOf(values: ConfigValues): boolean | Partial<HttpOptions> {
-  const { http: place } = values;
-  const page = values['http-page'] ? {} : { page: false };
-  if (place === 'off') return false;
-  if (place === 'on') return values['http-page'] || page;
-  const withoutTls = /^http:\/\/(.*)/.exec(place)?.[1];
-  return withoutTls === undefined
-    ? { listen: place, ...page }
-    : { listen: withoutTls, tls: false, ...page };
 }
 
 /** Returns those of the settings in `names` that have a value. */

@@ -92,7 +92,9 @@ function processHost(
     keepAlive: keeperOf(() => void service().stop()),
     backend() {
       if (isBuild(process.env)) return undefined;
-      const chosen = withVariables(options, withEnvFiles(process.env));
+      const chosen = withVariables(options, withEnvFiles(process.env), (text) =>
+        log.write('warn', text),
+      );
       log.configure(chosen);
       const backend = backendOf(name, chosen, log);
       const line = `${name} ${backend.description}`;

@@ -1,41 +1,16 @@
 /** Reads from the environment variables what a service's options leave open. */
 import { existsSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
-import { parseAddresses, parseDiscover } from '../../base/index.ts';
-import { parseSwitch } from '../../protocol/index.ts';
+import { HoldfastError, parseAddresses, type LogLevel } from '../../base/index.ts';
+import { optionsOf } from '../../settings/options.ts';
+import { readVariables, warnOfIgnoredVariables } from '../../settings/service-variables.ts';
+import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
+import type { Variables } from '../../settings/variable-names.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
 import { isLocalPreview } from '../vite.ts';
-import type { ServiceOptions } from './api.ts';
+import type { ServiceOptions, ServiceStatus } from './api.ts';
 import { temporaryFolder } from './temporary-folder.ts';
-
-export type Variables = Readonly<Record<string, string | undefined>>;
-
-const asText = (text: string): string => text;
-/** Each option that has a variable: how to read it, and for a result of undefined, the rule. */
-const READERS = {
-  discover: [(text) => (text === 'local' ? text : parseDiscover(text))],
-  endpoints: [parseAddresses],
-  data: [asText],
-  backups: [asText],
-  backupInterval: [asText],
-  listen: [asText],
-  advertise: [asText],
-  zone: [asText],
-  create: [asText],
-  restore: [asText],
-  handOver: [(text) => (text === '0' ? 0 : text)],
-  voters: [Number],
-  insecure: [parseSwitch, 'true or false'],
-  ephemeral: [parseSwitch, 'true or false'],
-  manualRecovery: [parseSwitch, 'true or false'],
-  holdLevel: [parseSwitch, 'true or false'],
-  logLevel: [(text) => LOG_LEVELS.find((one) => one === text), 'debug, info, warn or error'],
-  http: [(text) => parseSwitch(text) ?? httpAt(text)],
-} satisfies {
-  [Name in keyof ServiceOptions]: [(text: string) => ServiceOptions[Name], string?];
-};
 
 /** A variable that each platform sets in the processes that it runs. */
 const PLATFORMS = {
@@ -57,36 +32,54 @@ function print(level: LogLevel, line: string): void {
   printToStderr(`holdfast: ${level}: ${line}`);
 }
 
-function httpAt(text: string): ServiceOptions['http'] {
-  const plain = /^http:\/\/(.*)/.exec(text)?.[1];
-  return plain === undefined ? { listen: text } : { listen: plain, tls: false };
-}
-
 /**
  * Returns the options with the values of the variables. The result has `endpoints` or `discover`.
  *
  * @throws HoldfastError `invalid-argument`
  */
-export function withVariables(given: ServiceOptions, variables: Variables): ServiceOptions {
+export function withVariables(
+  given: ServiceOptions,
+  variables: Variables,
+  warn: (text: string) => void = () => undefined,
+): ServiceOptions {
+  warnOfIgnoredVariables(variables, warn);
   const options = Object.fromEntries(Object.entries(given).filter(([, one]) => one !== undefined));
-  if (given.discover !== undefined && given.endpoints !== undefined) {
+  const mode = modeOf(given, variables);
+  if (mode === undefined) checkDevelopment(variables);
+  if (mode === 'client') options['endpoints'] ??= parseAddresses(variables['HOLDFAST_ENDPOINTS']!);
+  if (mode !== 'replica') options['discover'] = 'local';
+
+  const open = FLAG_NAMES.filter((name) => {
+    const { option = name, alsoReadBy = [] } = FLAGS[name];
+    return alsoReadBy.includes(mode ?? 'local') && !(option in options);
+  });
+  const values = readVariables(open, variables, warn);
+  Object.assign(options, optionsOf(values), values.data && { data: values.data });
+
+  if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
+  if (given.tls === undefined) {
+    const file = values['secret-file'];
+    options['secret'] ??= secretFromVariables({ ...variables, HOLDFAST_SECRET_FILE: file });
+  }
+  if (mode === undefined && isTest(variables) && !('store' in options)) {
+    options['data'] ??= temporaryFolder();
+  }
+  return { insecure: false, ...options };
+}
+
+/** Returns the mode that the options or the variables choose, if they choose one. */
+function modeOf(
+  { discover, endpoints }: ServiceOptions,
+  variables: Variables,
+): ServiceStatus['mode'] {
+  if (discover !== undefined && endpoints !== undefined) {
     throw invalid('endpoints makes a client, and discover a process with data: give one of them');
   }
-  for (const [name, [read, rule]] of Object.entries(READERS)) {
-    const variable = `HOLDFAST_${name.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`;
-    const text = variables[variable]?.trim();
-    if (!text || name in options || (name === 'endpoints' && given.discover)) continue;
-    options[name] = read(text);
-    if (options[name] !== undefined) continue;
-    throw invalid(`${variable} must be ${rule}, not '${oneLine(text, 40)}'`);
-  }
-  if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
-  if (given.tls === undefined) options['secret'] ??= secretFromVariables(variables);
-  if (!('endpoints' in options || 'discover' in options)) {
-    checkDevelopment(variables);
-    if (isTest(variables) && !('store' in options)) options['data'] ??= temporaryFolder();
-  }
-  return { discover: 'local', insecure: false, ...options };
+  if (endpoints !== undefined) return 'client';
+  if (!discover && variables['HOLDFAST_ENDPOINTS']?.trim()) return 'client';
+  const where = discover ?? (variables['HOLDFAST_DISCOVER']?.trim() || undefined);
+  if (where === undefined) return undefined;
+  return where === 'local' ? 'local' : 'replica';
 }
 
 /** Returns what shows that this process runs in production, if anything does. */

@@ -51,7 +51,8 @@ export function applyFailure(
   const skip =
     tokens === undefined
       ? 'start with the log level debug, which logs the value for --skip-entry (skipEntries)'
-      : `the last resort is --skip-entry ${tokens.join(',')} (the option skipEntries)`;
+      : `the last resort is --skip-entry ${tokens.join(',')} ` +
+        '(HOLDFAST_SKIP_ENTRY, or the option skipEntries)';
   const why = oneLine(messageOf(error), MAX_CAUSE_CHARS);
   const text =
     `the state machine could not apply log index ${index}: ${why}. Nothing is lost: start the ` +
