@@ -137,12 +137,12 @@ export class RegistryClient implements Registry {
     return changeKey(this.#calls, 'delete', key, options, this.#lockCalls);
   }
 
-  persist(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined> {
-    return this.removeTtl(key, options);
+  persist(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
+    return changeKey(this.#calls, 'persist', key, options, this.#lockCalls);
   }
 
-  removeTtl(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
-    return changeKey(this.#calls, 'persist', key, options, this.#lockCalls);
+  removeTtl(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined> {
+    return this.persist(key, options);
   }
 
   list(options: ListOptions = {}): Promise<ListPage> {
@@ -194,8 +194,13 @@ export class RegistryClient implements Registry {
     return this.#lockCalls.acquire(name, options);
   }
 
-  unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void> {
-    return this.#lockCalls.unlock(name, lock, options);
+  unlock(
+    name: Key,
+    ...rest: [] | [lock: LockRef, options?: CallOptions | undefined]
+  ): Promise<void> {
+    // An undefined `lock`, as after a failed `acquire`, must not end the hold of another caller.
+    if (rest.length === 0) return this.#lockCalls.unlockOwn(name);
+    return this.#lockCalls.unlock(name, ...rest);
   }
 
   withLock<T>(

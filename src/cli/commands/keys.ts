@@ -187,7 +187,7 @@ function addPersist(program: Command): void {
     .addHelpText('after', examples('holdfast persist config/rate'))
     .action(async (key: string, options: SessionFlag, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
-        const record = await client.registry.removeTtl(key, sessionFlag(options));
+        const record = await client.registry.persist(key, sessionFlag(options));
         if (record === undefined) throw notFound(key);
         printRecord(format, record, 'OK');
       });

@@ -87,9 +87,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   delete(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /** Removes the TTL of a key. Resolves to undefined when there is no such key. */
-  removeTtl(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
-  /** @deprecated Use `removeTtl`. */
   persist(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
+  /** Another name for `persist`. */
+  removeTtl(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /**
    * Returns one page of the records under a prefix, in key order. The server may end a page before
    * `limit` to bound its size; `more` is then true.
@@ -174,11 +174,31 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   acquire(name: Key, options?: AcquireOptions): Promise<Lock>;
   /**
-   * Like `Session.lock`, in the given `session`, or else in the registry's own.
-   * @deprecated Use `acquire`, `withLock` or `Session.lock`. Without `session` this call does not
-   * exclude other callers of the same client, because they all share one session.
+   * Acquires a lock between processes: the client holds it, whereas `withLock` also excludes
+   * callers within a process. A client that locks again gets the same lock at once, and the last
+   * `unlock` releases it. With `session`, that session holds the lock instead.
+   *
+   * Waits in the lock's queue unless `try` is set. Rejects with `locked` (with `try`),
+   * `lock-timeout` (with `wait`), or `session-expired`. `Session.lock` has the details.
+   *
+   * @example
+   * await registry.lock('config/rate', { wait: '5s' });
+   * try {
+   *   await registry.put('config/rate', '100');
+   * } finally {
+   *   await registry.unlock('config/rate');
+   * }
    */
   lock(name: Key, options?: LockOptions): Promise<Lock>;
+  /**
+   * Ends this client's latest hold from `lock` or from a put with `lock`, and releases the lock if
+   * no other hold remains. It never ends a hold of `withLock` or `acquire`, or one in another
+   * session than the registry's own.
+   *
+   * Rejects with `not-held` if there is no such hold. If the lock has passed on, it ends the hold,
+   * and rejects with `not-held` or `session-expired`. After any other error, call it again.
+   */
+  unlock(name: Key): Promise<void>;
   /**
    * Releases a lock, given the holder's session and token. Rejects with `not-held` when they do not
    * match. Given the handle of `lock` or `acquire`, it ends only that hold, and after a put with
@@ -297,8 +317,10 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * session is not open. This does not renew the session.
    *
    * @example
-   * const session = await registry.session(record.session);
-   * console.log(session?.remainingMs, session?.keyNames);
+   * if (record.session !== undefined) {
+   *   const session = await registry.session(record.session);
+   *   console.log(session?.remainingMs, session?.keyNames);
+   * }
    */
   session(id: number, options?: SessionKeysOptions): Promise<SessionWithKeys | undefined>;
 

@@ -22,6 +22,7 @@ import { Hold, release } from './hold.ts';
 import { errorOf, isOver, lostInFunction } from './lock-errors.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
+import { ownHold } from './own-hold.ts';
 import { Attempt, deadlineOf, lockCommand } from './requests.ts';
 import { type Origin, Warnings } from './warnings.ts';
 
@@ -60,7 +61,9 @@ export class LockCalls {
   async lock(name: Key, options: LockOptions): Promise<Lock> {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
-    return await this.#holdIn(key, 'lock', lockRequest(options), this.#warnings.origin());
+    const hold = await this.#holdIn(key, 'lock', lockRequest(options), this.#warnings.origin());
+    hold.caller.handle = hold;
+    return hold;
   }
 
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
@@ -212,6 +215,10 @@ export class LockCalls {
     // A `Session` of another client counts as its id: that client has its own holds and deadline.
     const isForeign = ref instanceof ClientSession && !ref.isOpenedBy(this.#calls);
     return this.#work.add(this.#calls.inSession(isForeign ? ref.id : ref, deadline, true, begin));
+  }
+
+  async unlockOwn(name: Key): Promise<void> {
+    await this.unlock(name, ownHold(this.#locks, encodeKey(name, 'name')));
   }
 
   /** Ends the hold of a handle, or else the holds that have this session and token. */

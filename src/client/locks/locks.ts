@@ -3,6 +3,7 @@ import { type HoldfastError, supports } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { onAbort } from '../../system/index.ts';
 import type { CallOptions } from '../api/common.ts';
+import type { LockRef } from '../api/keys.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { ClientSession } from '../sessions/client-session.ts';
@@ -26,6 +27,8 @@ const SWEEP_STEP = 64;
 export class Caller {
   onTurn?: (() => void) | undefined;
   onLoss?: ((loss: Loss) => void) | undefined;
+  /** Set only for a call of `lock`, whose hold `unlock(name)` may end. */
+  handle?: LockRef | undefined;
 }
 
 /** The queue entries of one client. */
