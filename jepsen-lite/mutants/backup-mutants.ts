@@ -5,6 +5,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'seal-accepts-writes',
     breaks: 'writes are acknowledged during the final backup',
+    foundBy: 'writes-kept',
     file: 'src/registry/leader/leader-side.js',
     text: 'this.isSealed && isLeader',
     replacement: 'false',
@@ -13,6 +14,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'owner-ignored',
     breaks: 'new replicas claim the backups of a living cluster',
+    foundBy: 'writes-kept',
     file: 'src/backups/ownership.js',
     text: 'sinceMs >= SILENT_MS',
     replacement: 'sinceMs >= 0',
@@ -21,6 +23,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'restore-frees-locks',
     breaks: 'a cluster that begins from a backup grants locks that are still held',
+    foundBy: 'one-holder',
     file: 'src/backups/restorer.js',
     text: 'machine.beginHold(isFinal ? Infinity : silentMs)',
     replacement: 'machine.view',

@@ -5,6 +5,7 @@ export const callMutants: readonly Mutant[] = [
   {
     id: 'ended-owner',
     breaks: 'a put for another session that has ended makes the client abandon its own session',
+    foundBy: 'session-loss',
     file: 'src/client/calls/other-sessions.js',
     text: "case 'leasePut':",
     replacement: "case 'leasePut': return false;",
@@ -13,6 +14,7 @@ export const callMutants: readonly Mutant[] = [
   {
     id: 'batch-abort',
     breaks: 'an applied write fails as not-applied when an earlier result aborts its signal',
+    foundBy: 'set',
     file: 'src/client/link/write-batcher.js',
     text: 'return batch.map((one) => one.leave());',
     replacement:
@@ -36,6 +38,7 @@ export const callMutants: readonly Mutant[] = [
     id: 'late-read-index',
     breaks:
       'a follower abandons a read index request after an election timeout, and sends a new one',
+    foundBy: 'liveness',
     file: 'src/raft/reads.js',
     text: 'forwardRead(core, role, leader, context);\n}',
     replacement: 'rejectForwardedReads(core, role);\n}',
@@ -46,6 +49,7 @@ export const callMutants: readonly Mutant[] = [
     id: 'frozen-resend',
     breaks:
       'a follower resends a command to the new leader although the frozen old leader appended it',
+    foundBy: 'exactly-once',
     file: 'src/node/calls/forward-sender.js',
     text: '!mayBeCommitted(command, afterIndex)',
     replacement: 'true',

@@ -9,6 +9,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '80',
     breaks:
       'a node accepts nodes of another cluster, and stays connected to them once it has joined one',
+    foundBy: 'one-cluster',
     file: 'src/node/members/peers.js',
     text: "return clusterId === own || own === '' || (clusterId === '' && start === undefined);",
     replacement: 'return true;',
@@ -31,6 +32,7 @@ export const clusterMutants: readonly Mutant[] = [
     breaks:
       'a node bootstraps a cluster once it has met all peers, even if they agreed on another ' +
       'cluster',
+    foundBy: 'liveness',
     file: 'src/node/bootstrap/bootstrap.js',
     text: 'some(({ start }) => start === undefined)',
     replacement: 'some(() => true)',
@@ -39,6 +41,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '82',
     breaks: 'each restore of a backup raises revisions by the same amount',
+    foundBy: 'given-once',
     file: 'src/node/bootstrap/seed.js',
     text: 'environment.date?.() ?? 0',
     replacement: '0',
@@ -47,6 +50,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '83',
     breaks: 'nodes use the election timeout from their own settings, not the one in the membership',
+    foundBy: 'read-fresh',
     file: 'src/node/runtime/raft-options.js',
     text: 'tickSettings(following(settings, electionTimeoutMs))',
     replacement: 'tickSettings(settings)',
@@ -56,6 +60,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '84',
     breaks: 'a replica skips a command when it runs out of memory to apply it',
+    foundBy: 'apply-order',
     file: 'src/node/apply/machine-calls.js',
     text: 'throw applyFailure(entry.index, error, this.#skips.withCurrentPart());',
     replacement: '{ }',
@@ -64,6 +69,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '88',
     breaks: 'reads are served while a command is only partly applied',
+    foundBy: 'node-died',
     file: 'src/node/apply/applier.js',
     text: 'return !this.#restoring && !this.#calls.isUnfinished;',
     replacement: 'return !this.#restoring;',
@@ -72,6 +78,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '85',
     breaks: 'two processes with copies of one store are in the cluster at the same time',
+    foundBy: 'election-quorum',
     file: 'src/transport/duplicate-node.js',
     text: 'if (a.id !== b.id || a.storeId !== b.storeId)',
     replacement: 'if (true)',
@@ -80,6 +87,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '400',
     breaks: 'a node rejoins the cluster with an older copy of its store',
+    foundBy: 'older-copy',
     file: 'src/node/members/known-positions.js',
     text: 'if (!isOlder || known.startId === start.startId)',
     replacement: 'if (true)',
@@ -88,6 +96,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '310',
     breaks: 'a store opens without its journal, and loses acknowledged writes',
+    foundBy: 'durability',
     file: 'jepsen-lite/simulation/medium.js',
     text: 'if (this.#disk.lacksJournal)',
     replacement: 'if (false)',
@@ -97,6 +106,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '311',
     breaks:
       'a process that was frozen acknowledges a write although another process now owns its store',
+    foundBy: 'one-owner',
     file: 'src/log-store/block-backend.js',
     text: 'pending.then(() => this.#checkNotLost())',
     replacement: 'pending',
@@ -114,6 +124,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '86',
     breaks: 'a node looks for members at their old addresses, not at those in its peer list',
+    foundBy: 'liveness',
     file: 'src/node/members/peer-addresses.js',
     text:
       'const known = [' +
@@ -127,6 +138,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '410',
     breaks: 'a node with an empty disk trusts no peer once it has chosen its cluster',
+    foundBy: 'convergence',
     file: 'src/node/members/known-members.js',
     text: 'if (!this.#isNamedBy(membership))',
     replacement: 'if (membership === undefined)',
@@ -144,6 +156,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '87',
     breaks: 'a leader accepts writes that exceed the memory limit',
+    foundBy: 'node-died',
     file: 'src/node/members/state-capacity.js',
     text: 'if (growth === undefined) {',
     replacement: 'if (growth < 0) {',

@@ -11,6 +11,7 @@ const ofNames: readonly Mutant[] = [
   {
     id: 'lookup-dropped',
     breaks: 'the result of a lookup that outlasts a connect timeout is dropped',
+    foundBy: 'progress',
     file: QUEUE,
     text: 'this.#timers.setDeadline(KEEP_MS, forget);',
     replacement: "throw (forget(), new Error('the lookup took too long'));",
@@ -18,6 +19,7 @@ const ofNames: readonly Mutant[] = [
   {
     id: 'lookup-unshared',
     breaks: 'each attempt to connect begins its own lookup',
+    foundBy: 'lookups',
     file: CACHE,
     text: 'host.pending ??= ',
     replacement: 'host.pending = ',
@@ -29,6 +31,7 @@ const ofNames: readonly Mutant[] = [
   {
     id: 'lookup-parallel',
     breaks: 'lookups of different names fill the thread pool',
+    foundBy: 'lookups',
     file: QUEUE,
     text: 'turn.then(lookup)',
     replacement: 'lookup()',
@@ -36,6 +39,7 @@ const ofNames: readonly Mutant[] = [
   {
     id: 'lookup-forgotten',
     breaks: 'a failed lookup discards the last good addresses',
+    foundBy: 'progress',
     file: CACHE,
     text: 'if (isUnknownName(error))',
     replacement: '',
@@ -43,6 +47,7 @@ const ofNames: readonly Mutant[] = [
   {
     id: 'lookup-awaited',
     breaks: 'the last good addresses are used only after a slow lookup has failed',
+    foundBy: 'progress',
     file: CACHE,
     text: '() => resolve(lastGood)',
     replacement: '() => {}',
@@ -50,6 +55,7 @@ const ofNames: readonly Mutant[] = [
   {
     id: 'lookup-once',
     breaks: 'a name keeps its first addresses for ever',
+    foundBy: 'progress',
     file: CACHE,
     text: 'host.lastGood = await',
     replacement: 'host.lastGood ??= await',
@@ -60,6 +66,7 @@ const ofCutOffNodes: readonly Mutant[] = [
   {
     id: 'redial-none',
     breaks: 'a client whose node is cut off does not dial its single endpoint again',
+    foundBy: 'progress',
     file: 'src/client/link/endpoints.js',
     text: 'isShared ? REDIALS : 1',
     replacement: '0',
@@ -67,6 +74,7 @@ const ofCutOffNodes: readonly Mutant[] = [
   {
     id: 'redial-address',
     breaks: 'a client takes all nodes behind one address for the same node',
+    foundBy: 'progress',
     file: 'src/client/link/connector.js',
     text: 'this.#isSameNode(connection)',
     replacement: 'this.#main?.address === connection.address',
@@ -74,6 +82,7 @@ const ofCutOffNodes: readonly Mutant[] = [
   {
     id: 'detour-none',
     breaks: 'the program of a node that is cut off from the leader uses no other member',
+    foundBy: 'progress',
     file: 'src/client/embedded.js',
     text: 'others: options.others,',
     replacement: '',
@@ -81,6 +90,7 @@ const ofCutOffNodes: readonly Mutant[] = [
   {
     id: 'detour-watch',
     breaks: 'watches stay on the own node during a detour',
+    foundBy: 'progress',
     file: LINK,
     text: 'this.#detour?.connection ?? this.#connector.current',
     replacement: 'this.#connector.current',
@@ -88,6 +98,7 @@ const ofCutOffNodes: readonly Mutant[] = [
   {
     id: 'detour-first',
     breaks: 'a detour tries only the first of the other members',
+    foundBy: 'progress',
     file: DETOUR,
     text: 'phase.left',
     replacement: '[]',
@@ -95,6 +106,7 @@ const ofCutOffNodes: readonly Mutant[] = [
   {
     id: 'detour-endless',
     breaks: 'a detour goes on after the own node has recovered',
+    foundBy: 'progress',
     file: DETOUR,
     text: 'if (!isCutOff(response))',
     replacement: "if (!isCutOff(response) && this.#phase.type !== 'away')",

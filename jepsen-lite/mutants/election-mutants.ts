@@ -9,6 +9,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '1',
     breaks: 'a voter ignores the vote that it has already given',
+    foundBy: 'vote-durable',
     file: ELECTIONS,
     text: 'const free = core.votedFor === undefined && core.leader === undefined;',
     replacement: 'const free = core.leader === undefined;',
@@ -17,6 +18,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '2',
     breaks: 'a vote is granted before term and vote are durable',
+    foundBy: 'vote-durable',
     file: ELECTIONS,
     text: "core.out.sendAfterPersist.push({\n        type: 'voteResponse',",
     replacement: "core.out.sendNow.push({\n        type: 'voteResponse',",
@@ -25,6 +27,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '3',
     breaks: 'the longer log counts as more up to date, regardless of its last term',
+    foundBy: 'vote-up-to-date',
     file: 'src/raft/core.js',
     text: 'return lastTerm > log.lastTerm ||',
     replacement: 'return lastIndex >= log.lastIndex ||',
@@ -33,6 +36,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '4',
     breaks: "a candidate whose log equals the voter's gets no vote",
+    foundBy: 'liveness',
     file: 'src/raft/core.js',
     text: '(lastTerm === log.lastTerm && lastIndex >= log.lastIndex)',
     replacement: '(lastTerm === log.lastTerm && lastIndex > log.lastIndex)',
@@ -41,6 +45,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '5',
     breaks: 'half of the voters, rounded down, count as a majority',
+    foundBy: 'election-quorum',
     file: QUORUM,
     text: 'return Math.floor(voters / 2) + 1;',
     replacement: 'return Math.max(1, Math.floor(voters / 2));',
@@ -49,6 +54,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '11',
     breaks: 'a higher term in a response does not make a leader step down',
+    foundBy: 'liveness',
     file: DISPATCH,
     text: 'if (message.term > core.term && carriesSenderTerm(message)) {',
     replacement:
@@ -59,6 +65,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '14',
     breaks: 'votes of an earlier term are counted',
+    foundBy: 'election-quorum',
     file: DISPATCH,
     text: 'voteResponse: ofOldTerm,',
     replacement:
@@ -70,6 +77,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '15',
     breaks: 'a duplicated vote counts twice',
+    foundBy: 'election-quorum',
     file: ELECTIONS,
     text: '(granted ? role.votes.granted : role.votes.rejected).add(from);',
     replacement:
@@ -82,6 +90,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '16',
     breaks: 'a new leader does not append a no-op entry',
+    foundBy: 'node-died',
     file: 'src/raft/leading.js',
     text: "appendOwn(core, role, 'noop', core.options.openingNote?.(time) ?? NO_BYTES, time);",
     replacement: '',
@@ -90,6 +99,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '24',
     breaks: 'a second membership change begins before the first is committed',
+    foundBy: 'node-died',
     file: 'src/raft/membership-changes.js',
     text: 'return isUnsettled(core) || !termHasCommitted(core, role);',
     replacement: 'return false;',
@@ -98,6 +108,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '25',
     breaks: 'proposals are accepted during a transfer of leadership',
+    foundBy: 'transfer',
     file: 'src/raft/leader-log.js',
     text:
       'if (role.transfer !== undefined)\n' +
@@ -108,6 +119,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '25b',
     breaks: 'leadership is transferred to a node that has not caught up',
+    foundBy: 'transfer',
     file: 'src/raft/transfer.js',
     text: 'return progress.get(transfer.to)?.match === log.lastIndex;',
     replacement: 'return progress.has(transfer.to);',
@@ -116,6 +128,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '31',
     breaks: 'a pre-vote counts as a vote',
+    foundBy: 'election-quorum',
     file: DISPATCH,
     text: "preVoteResponse: ignored('the pre-vote is over, and the election has begun'),",
     replacement: 'preVoteResponse: handleVoteResponse,',
@@ -124,6 +137,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '32',
     breaks: 'a joint membership elects by a majority of the union of both sets',
+    foundBy: 'election-quorum',
     file: QUORUM,
     text: 'const incoming = majorityOutcome(voters, votes);',
     replacement:
@@ -135,6 +149,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '33',
     breaks: 'a membership stays active although its entry was truncated from the log',
+    foundBy: 'node-died',
     file: 'src/raft/following.js',
     text: 'if (core.memberships.truncateFrom(first))\n            core.announceMembership();',
     replacement: '',
@@ -143,6 +158,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '38',
     breaks: 'learners count towards the quorum that commits an entry',
+    foundBy: 'commit-term',
     file: 'src/raft/commit.js',
     text: 'const { voters, outgoing } = core.membership;',
     replacement:
@@ -153,6 +169,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '90',
     breaks: 'a node that is still applying its log is elected like any other',
+    foundBy: 'liveness',
     file: 'src/raft/raft.js',
     text: 'this.#core.machineIndex = index;',
     replacement: '',
@@ -162,6 +179,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: '54',
     breaks: "a node's vote counts although the membership records another store for it",
+    foundBy: 'leader-completeness',
     file: 'src/raft/core.js',
     text: 'hasPart(membership) && memberOf(membership, this.id)?.storeId === this.options.storeId',
     replacement: 'hasPart(membership)',

@@ -9,6 +9,7 @@ export const extremeMutants: readonly Mutant[] = [
     breaks:
       'the permissions of a nested transaction are pushed onto the call stack before its size ' +
       'is checked',
+    foundBy: 'node-died',
     file: 'src/registry/authorization/command-permissions.js',
     text: 'permissionsForTxn(op, now, all);',
     replacement: 'all.push(...permissionsForTxn(op, now));',
@@ -26,6 +27,7 @@ export const extremeMutants: readonly Mutant[] = [
     breaks:
       'a state machine can grow beyond the memory limit until a later entry from the leader ' +
       'stops it',
+    foundBy: 'node-died',
     file: 'src/registry/commands/machines.js',
     text: 'growth <= 0 ||',
     replacement: 'true ||',

@@ -6,6 +6,7 @@ export const levelMutants: readonly Mutant[] = [
     id: '55',
     breaks:
       'a command that requires level 2 is appended and applied before the cluster has that level',
+    foundBy: 'level-command',
     file: 'src/server/requests/command-rules.js',
     text: 'if (needed > registry.level)',
     replacement: 'if (false)',
@@ -21,6 +22,7 @@ export const levelMutants: readonly Mutant[] = [
   {
     id: '56',
     breaks: 'a state restored from a snapshot is treated as level 1',
+    foundBy: 'state-equal',
     file: 'src/registry/snapshot/snapshot-reader.js',
     text: 'state.setLevel(level);',
     replacement: '',
@@ -28,6 +30,7 @@ export const levelMutants: readonly Mutant[] = [
   {
     id: '57',
     breaks: 'the leader raises the cluster level although a member does not support it',
+    foundBy: 'level-known',
     file: 'src/node/members/cluster-level.js',
     text: 'if (newestLevel <= level)',
     replacement: 'if (true)',
@@ -43,6 +46,7 @@ export const levelMutants: readonly Mutant[] = [
     id: '57b',
     breaks:
       'the cluster level is raised while a member, which may run an older release, is unreachable',
+    foundBy: 'level-known',
     file: 'src/node/members/cluster-level.js',
     text: 'return missing(members) ?? this.#silent(members);',
     replacement: 'return undefined;',
@@ -57,6 +61,7 @@ export const levelMutants: readonly Mutant[] = [
   {
     id: '58',
     breaks: 'lock queue entries get new fencing tokens when the cluster level is raised',
+    foundBy: 'lock',
     file: 'src/registry/store/mvcc-store.js',
     text: '.become(key, stored, createRevision, this.nextRevision,',
     replacement: '.become(key, stored, this.nextRevision, this.nextRevision,',
@@ -65,6 +70,7 @@ export const levelMutants: readonly Mutant[] = [
   {
     id: '59',
     breaks: 'the queue entries of lock waiters are not migrated when the cluster level is raised',
+    foundBy: 'node-died',
     file: 'src/registry/level-upgrade.js',
     text: 'for (const entry of entries) {',
     replacement:

@@ -32,6 +32,8 @@ export interface Mutant extends Edit {
   readonly id: string;
   /** The bug in one sentence. */
   readonly breaks: string;
+  /** A check that is known to find the bug. In another run, a different one may be first. */
+  readonly foundBy?: string;
   /** Further edits that the same bug needs. */
   readonly also?: readonly Edit[];
   /** The workload to run with this bug; if absent, each seed draws one. */

@@ -10,6 +10,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-call',
     breaks: 'a client repeats calls that must not be repeated',
+    foundBy: 'set',
     file: PENDING_CALL,
     text: MAY_REPEAT,
     replacement: 'true',
@@ -17,6 +18,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-embedded',
     breaks: 'an embedded node repeats a write whose outcome is unknown',
+    foundBy: 'set',
     file: 'src/client/link/retrying-link.js',
     text: 'new PendingCall(call,',
     replacement:
@@ -27,6 +29,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-foreign',
     breaks: "a write in another client's session is repeated, although it has no number",
+    foundBy: 'set',
     file: CALLS,
     text: IS_REPEATABLE,
     replacement: 'repeatable: repeatable || prepared.session.session > 0',
@@ -35,6 +38,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-txn',
     breaks: 'a transaction without a number is repeated',
+    foundBy: 'set',
     file: CALLS,
     text: IS_REPEATABLE,
     replacement: `${IS_REPEATABLE} || prepared.command.type === 'txn'`,
@@ -43,6 +47,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-job',
     breaks: 'the addition of a job is repeated without a number',
+    foundBy: 'set',
     file: CALLS,
     text: IS_REPEATABLE,
     replacement: `${IS_REPEATABLE} || prepared.command.type === 'machine'`,
@@ -51,6 +56,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-machine',
     breaks: "a command of a user's state machine is repeated without a number",
+    foundBy: 'set',
     file: CALLS,
     text: IS_REPEATABLE,
     replacement: `${IS_REPEATABLE} || prepared.command.machine === 'paths'`,
@@ -59,6 +65,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'repeated-etcd',
     breaks: "etcd's gateway repeats a write whose outcome is unknown",
+    foundBy: 'set',
     file: 'src/gateways/etcd/node/node-calls.js',
     text: 'const waitMs = error.fields?.retryAfterMs;',
     replacement: "const waitMs = error.outcome === 'unknown' ? 1 : error.fields?.retryAfterMs;",
@@ -68,6 +75,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'doubt-expired',
     breaks: 'a retry that finds its session expired counts as not applied, and moves to a new one',
+    foundBy: 'set',
     file: CALLS,
     text: "wasInDoubt && !isCached ? 'unknown' : 'not-applied'",
     replacement: "'not-applied'",
@@ -76,6 +84,7 @@ export const pathMutants: readonly Mutant[] = [
   {
     id: 'doubt-lost',
     breaks: 'a write whose connection was lost fails as not applied',
+    foundBy: 'set',
     file: PENDING_CALL,
     text: "this.inDoubt ? 'unknown' : 'not-applied'",
     replacement: "this.inDoubt && error.code !== 'connection-lost' ? 'unknown' : 'not-applied'",

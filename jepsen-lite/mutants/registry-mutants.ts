@@ -10,6 +10,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '42',
     breaks: 'a node forgets its vote when it steps down within the same term',
+    foundBy: 'node-died',
     file: 'src/raft/transitions.js',
     text: 'if (!sameTerm)\n        core.adoptTerm(term);',
     replacement:
@@ -19,6 +20,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '43',
     breaks: 'leases stay valid during and after a transfer of leadership',
+    foundBy: 'read-fresh',
     file: 'src/raft/reads.js',
     text: 'role.transfer !== undefined || role.leaseVoid)',
     replacement: 'false)',
@@ -28,6 +30,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '44',
     breaks: 'a retried command is applied twice',
+    foundBy: 'append',
     file: 'src/registry/apply.js',
     text: "if (verdict.type === 'answered')\n        return verdict.result;",
     replacement: '',
@@ -35,6 +38,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'late-command',
     breaks: 'the last acknowledged command is applied again when a duplicate arrives',
+    foundBy: 'register',
     file: 'src/registry/store/dedup-window.js',
     text: 'if (sequence <= this.#floor) {',
     replacement: 'if (sequence < this.#floor) {',
@@ -43,6 +47,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '45',
     breaks: 'a new leader gives sessions only half of their TTL',
+    foundBy: 'sessions',
     file: 'src/registry/leader/leases.js',
     text: 'this.opened(id, ttlMs, time',
     replacement: 'this.opened(id, ttlMs / 2, time',
@@ -50,6 +55,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '46',
     breaks: 'readers overtake a waiting writer',
+    foundBy: 'read-write-lock',
     file: 'src/registry/store/lock-queue.js',
     text: 'return this.waiting.size === 0 && this.#isCompatibleWithHolders(terms);',
     replacement: 'return this.#isCompatibleWithHolders(terms);',
@@ -57,6 +63,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '47',
     breaks: 'a semaphore grants one permit too many',
+    foundBy: 'semaphore',
     file: 'src/registry/store/lock-queue.js',
     text: 'this.permits + terms.permits <= terms.limit',
     replacement: 'this.permits + terms.permits <= terms.limit + 1',
@@ -64,6 +71,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '48',
     breaks: 'only the first ephemeral key of a session is removed with it',
+    foundBy: 'sessions',
     file: 'src/registry/commands/session-cleanup.js',
     text: 'of yield* sortByKey(session.keys)',
     replacement: 'of (yield* sortByKey(session.keys)).slice(0, 1)',
@@ -71,6 +79,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '49',
     breaks: 'a monitor is not notified when its entry ends',
+    foundBy: 'sessions',
     file: 'src/registry/commands/table-cleanup.js',
     text: "const type = edge.edge === 'monitor' ? 'down' : 'exit';",
     replacement: "if (edge.edge === 'monitor') return;\n    const type = 'exit';",
@@ -78,6 +87,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '50',
     breaks: 'only the first comparison of a transaction counts',
+    foundBy: 'bank',
     file: 'src/registry/commands/txn-plan.js',
     text: 'const compare of txn.compares)',
     replacement: 'const compare of txn.compares.slice(0, 1))',
@@ -85,6 +95,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '51',
     breaks: 'a live watch receives only the first change of a revision',
+    foundBy: 'watch',
     file: 'src/server/watches/live-watches.js',
     text: 'if (newest?.revision === revision)\n                newest.events.push(event);',
     replacement: 'if (newest?.revision === revision) void event;',
@@ -92,6 +103,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '65',
     breaks: "an increment removes the key's TTL",
+    foundBy: 'workload',
     file: 'src/registry/commands/transactions.js',
     text: 'expiresAt: before?.expiresAt,',
     replacement: 'expiresAt: undefined,',
@@ -100,6 +112,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '66',
     breaks: 'a non-ephemeral put leaves the key attached to its previous session',
+    foundBy: 'workload',
     file: 'src/registry/commands/keys.js',
     text: 'session: ephemeral ? session : NO_SESSION,',
     replacement: 'session: ephemeral ? session : (store.find(key)?.live?.session ?? 0),',
@@ -108,6 +121,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '67',
     breaks: 'keys expire before their TTL has passed',
+    foundBy: 'workload',
     file: 'src/registry/store/expiry-queue.js',
     text: 'top.latest.expiresAt <= time',
     replacement: 'top.latest.expiresAt <= time + 200',
@@ -116,6 +130,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '68',
     breaks: 'an updated key gets a new create revision',
+    foundBy: 'workload',
     file: 'src/registry/store/mvcc-store.js',
     text: 'before === undefined ? revision : before.createRevision',
     replacement: 'revision',
@@ -124,6 +139,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '69',
     breaks: 'history is compacted while a snapshot still reads it',
+    foundBy: 'snapshot-throws',
     file: 'src/registry/store/compaction.js',
     text: 'target = Math.min(target, pin.compactRevision);',
     replacement: 'void pin;',
@@ -132,6 +148,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'machine-repeated',
     breaks: "a retried command of a user's state machine is applied twice",
+    foundBy: 'exactly-once',
     file: 'src/registry/apply.js',
     text: "if (verdict.type === 'answered')\n        return verdict.result;",
     replacement:
@@ -142,6 +159,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'machine-refused',
     breaks: 'a state machine keeps the changes of a command that the registry rejects',
+    foundBy: 'bank',
     file: 'src/registry/commands/machines.js',
     text: 'open.rollBack();\n        return result;',
     replacement: 'return result;',
@@ -150,6 +168,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'machine-early',
     breaks: 'state machines keep their changes from a transaction that is rejected',
+    foundBy: 'bank',
     file: 'src/registry/commands/transactions.js',
     text: 'machines?.rollBack();',
     replacement: 'machines?.keep();',
@@ -158,6 +177,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'timer-cancelled',
     breaks: 'a timer fires although it was cancelled',
+    foundBy: 'timers',
     file: 'src/registry/commands/machine-records.js',
     text: "store.remove(store.find(key), 'request', node);",
     replacement: 'void key;',

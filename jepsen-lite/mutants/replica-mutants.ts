@@ -13,6 +13,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'bootstrap-silent',
     breaks: 'a replica bootstraps a cluster although another replica does not respond',
+    foundBy: 'one-cluster',
     file: RULE,
     text: 'if (silent.length > 0)',
     replacement: 'if (false)',
@@ -21,6 +22,7 @@ const bugs: readonly Mutant[] = [
     id: 'bootstrap-survivor',
     breaks:
       'a replica bootstraps a cluster although members of one that lost its majority still run',
+    foundBy: 'one-cluster',
     file: RULE,
     text: 'if (members.length > 0)',
     replacement: 'if (false)',
@@ -28,6 +30,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'bootstrap-unlisted',
     breaks: 'a replica bootstraps a cluster although discovery does not list that replica',
+    foundBy: 'one-cluster',
     file: RULE,
     text: 'if (!own.some((one) => discovered.includes(one)))',
     replacement: 'if (false)',
@@ -35,6 +38,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'bootstrap-lowest',
     breaks: 'a replica bootstraps a cluster although another replica has a lower address',
+    foundBy: 'one-cluster',
     file: RULE,
     text: 'lowest !== undefined && lowest < address',
     replacement: 'false',
@@ -42,6 +46,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'bootstrap-term',
     breaks: 'the terms of a new cluster begin at 1 again',
+    foundBy: 'tokens-grow',
     file: 'src/node/bootstrap/initialize-cluster.js',
     text: 'Math.floor(snapshot.index / INDEXES_PER_TERM)',
     replacement: 'NO_TERM',
@@ -49,6 +54,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'plan-one-copy',
     breaks: 'a rolling deploy continues before two of the new replicas hold the data',
+    foundBy: 'ready-with-data',
     file: PLAN,
     text: 'fillTo(wanted.length + NEW_COPIES - copies, newest);',
     replacement: '',
@@ -56,6 +62,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'plan-zones',
     breaks: 'voters are not spread across zones',
+    foundBy: 'at-rest',
     file: PLAN,
     text: 'inZone(a) - inZone(b) ||',
     replacement: '',
@@ -63,6 +70,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'plan-restless',
     breaks: 'spares are preferred to members, so the membership never stabilizes',
+    foundBy: 'deploy-ends',
     file: PLAN,
     text: 'ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role)',
     replacement: 'ROLE_ORDER.indexOf(b.role) - ROLE_ORDER.indexOf(a.role)',
@@ -70,6 +78,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'hand-over-skipped',
     breaks: 'a stopping replica exits before it is removed from the cluster',
+    foundBy: 'store-kept',
     file: REPLICA,
     text: 'const limitMs = hasData ? withDataMs',
     replacement: 'const limitMs = hasData ? 0',
@@ -77,6 +86,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'hand-over-early',
     breaks: 'a replica is notified of its removal before the removal is committed',
+    foundBy: 'store-kept',
     file: AUTOPILOT,
     text: '=== undefined && membershipIndex <= commitIndex',
     replacement: '=== undefined',
@@ -84,6 +94,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'drain-cut-off',
     breaks: 'a replica that was replaced ends while its service drains',
+    foundBy: 'stops-in-order',
     file: REPLICA,
     text: "if (isRemoved && type === 'leaving')",
     replacement: 'if (isRemoved)',
@@ -91,6 +102,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'ready-early',
     breaks: 'a replica is ready before the members hold the data',
+    foundBy: 'ready-with-data',
     file: AUTOPILOT,
     text: "return pending.length === 0 ? ''",
     replacement: "return true ? ''",
@@ -98,6 +110,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'joins-any-cluster',
     breaks: "a replica joins the cluster at a stale address, although that is another service's",
+    foundBy: 'own-service',
     file: REPLICA,
     text: "clusterId === '' && listed !== 'fixed' &&",
     replacement: 'false &&',
@@ -105,6 +118,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'ancestor-serves',
     breaks: 'a cluster serves beside the restore that has replaced it',
+    foundBy: 'apply-order',
     file: RECOGNITION,
     text: 'if (!replaces(clusterId, own.clusterId))',
     replacement: 'if (true)',
@@ -112,6 +126,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'spare-forgets',
     breaks: 'a spare that returns on its store bootstraps a second cluster',
+    foundBy: 'one-cluster',
     file: 'src/replica/affiliation.js',
     text: "(this.#parts.settings.formerClusterId ?? '')",
     replacement: "''",
@@ -119,6 +134,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'copy-serves',
     breaks: 'several replicas serve on copies of one store',
+    foundBy: 'one-copy',
     file: RECOGNITION,
     text: 'startId === undefined || startId === own.startId',
     replacement: 'true',
@@ -126,6 +142,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'survivor-hasty',
     breaks: 'both of two voters go on alone when they cannot reach each other',
+    foundBy: 'apply-order',
     file: RECOVERY,
     text: '!view.isGone(one.address)',
     replacement: 'false',
@@ -133,6 +150,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'vote-by-role',
     breaks: 'a vacated vote goes to a new standby, although an old spare runs',
+    foundBy: 'proven-votes',
     file: PLAN,
     text: 'seniors(a) - seniors(b) ||',
     replacement: '',
@@ -140,6 +158,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'second-votes',
     breaks: 'a new replica votes as the second of two',
+    foundBy: 'proven-votes',
     file: PLAN,
     text: 'votesOf(wanted, present.length, policy, seniors)',
     replacement: 'wantedVoters',
@@ -147,6 +166,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'deploy-leaves-one',
     breaks: 'a deploy takes the vote from a new replica, and leaves a single voter',
+    foundBy: 'proven-votes',
     file: PLAN,
     text: 'isEphemeral ? held >= 2',
     replacement: 'isEphemeral ? false',
@@ -154,6 +174,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'stop-loses-vote',
     breaks: 'a voter on a persistent store loses its vote at a stop, although nobody takes it',
+    foundBy: 'serves-again',
     file: PLAN,
     text: 'next.push(stopping);',
     replacement: ';',
@@ -161,6 +182,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'recovery-never',
     breaks: 'the survivors of a lost majority wait for a person, although the stores are ephemeral',
+    foundBy: 'serves-again',
     file: 'src/replica/affiliation.js',
     text: 'isEphemeral === true && manualRecovery !== true',
     replacement: 'false',
@@ -168,6 +190,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'recovery-by-all',
     breaks: 'every survivor recovers the cluster',
+    foundBy: 'recovers-well',
     file: RECOVERY,
     text: 'chosen === own',
     replacement: 'true',
@@ -175,6 +198,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'recovery-old-log',
     breaks: 'the survivor with the oldest log recovers the cluster',
+    foundBy: 'recovers-well',
     file: OUTAGE,
     text: 'compareLogs(b, a) ||',
     replacement: 'compareLogs(a, b) ||',
@@ -182,6 +206,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'recovery-frees-locks',
     breaks: 'a recovered cluster grants a lock before the TTL of its former holder has passed',
+    foundBy: 'one-holder',
     file: 'src/registry/recovery-hold.js',
     text: 'time + owner.ttlMs + terms.delayMs',
     replacement: 'time',
@@ -189,6 +214,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'yields-for-ever',
     breaks: 'the replicas wait for the lowest address, although its discovery fails',
+    foundBy: 'serves-again',
     file: 'src/replica/initiative.js',
     text: 'mayCreate && !abstains',
     replacement: 'mayCreate',
@@ -196,6 +222,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'closed-port-blocks',
     breaks: 'a first rollout waits for the processes that have no replica',
+    foundBy: 'serves-again',
     file: RULE,
     text: 'isClosedFor(neighbor, vacantAfterMs)',
     replacement: 'false',
@@ -203,6 +230,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'closed-port-hasty',
     breaks: 'the data of containers that are only restarting are given up',
+    foundBy: 'recovers-well',
     file: 'src/replica/neighbors.js',
     text: 'resultAtMs - closedSinceMs >= ms',
     replacement: 'ms < Infinity',

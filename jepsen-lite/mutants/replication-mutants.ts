@@ -8,6 +8,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '6',
     breaks: 'entries of earlier terms are committed by counting replicas',
+    foundBy: 'commit-term',
     file: COMMIT,
     text: 'if (log.termAt(index) !== core.term)',
     replacement: 'if (log.termAt(index) === undefined)',
@@ -16,6 +17,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '7',
     breaks: 'a follower does not check the term of the preceding entry',
+    foundBy: 'log-matching',
     file: FOLLOWING,
     text: 'core.log.matches(prevIndex, prevTerm);',
     replacement: 'prevIndex <= core.log.lastIndex;',
@@ -24,6 +26,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '8',
     breaks: 'entries that conflict with those of the leader are kept',
+    foundBy: 'acknowledged-match',
     file: FOLLOWING,
     text: 'core.log.matches(entry.index, entry.term);',
     replacement: 'entry.index <= core.log.lastIndex;',
@@ -32,6 +35,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '9',
     breaks: 'every append truncates the log at its first entry, even without a conflict',
+    foundBy: 'needless-cut',
     file: FOLLOWING,
     text: 'while (at < entries.length && isHeld(core, entries[at]))',
     replacement: 'while (at < entries.length && entries[at].index <= core.commitIndex)',
@@ -41,6 +45,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: '10',
     breaks:
       "a follower adopts the leader's commit index, even beyond the entries that it has matched",
+    foundBy: 'node-died',
     file: FOLLOWING,
     text: 'const commit = logIndex(Math.min(message.commit, matchIndex));',
     replacement: 'const commit = message.commit;',
@@ -49,6 +54,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '12',
     breaks: 'a follower accepts appends from the leader of an earlier term',
+    foundBy: 'acknowledged-leader',
     file: 'src/raft/dispatch.js',
     text: 'appendRequest: rejectStaleAppend,',
     replacement: 'appendRequest: handleAppend,',
@@ -57,6 +63,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '13',
     breaks: 'a follower acknowledges its whole log, not only what the append covered',
+    foundBy: 'acknowledged-match',
     file: FOLLOWING,
     text: 'const matchIndex = logIndex(prevIndex + entries.length);',
     replacement: 'const matchIndex = core.log.lastIndex;',
@@ -76,6 +83,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '20',
     breaks: 'entries are acknowledged before they are durable',
+    foundBy: 'vote-durable',
     file: 'src/node/main-loop.js',
     text: 'writer.write(output.persist, output.sendAfterPersist);',
     replacement:
@@ -86,6 +94,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: '20b',
     breaks:
       'a leader counts itself towards the quorum for entries that are not on its own disk yet',
+    foundBy: 'commit-term',
     file: COMMIT,
     text: 'id === core.id ? log.persistedIndex :',
     replacement: 'id === core.id ? log.lastIndex :',
@@ -94,6 +103,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '22',
     breaks: 'a snapshot is labelled with an index one lower than that of its state',
+    foundBy: 'durability',
     file: 'src/node/snapshots/snapshot-saver.js',
     text: 'const meta = { index, term, time,',
     replacement: 'const meta = { index: index - 1, term, time,',
@@ -101,6 +111,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '26',
     breaks: 'a damaged entry in the middle of a log is treated as the end of the log',
+    foundBy: 'durability',
     file: 'src/log-store/block-backend.js',
     text: 'this.#recoverBlock(first, bytes, visitAll);',
     replacement:
@@ -126,6 +137,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '89',
     breaks: 'the membership read from the log stays in a buffer that the store reuses',
+    foundBy: 'node-died',
     file: 'src/log-store/log-summary.js',
     text: 'new Uint8Array(entry.data)',
     replacement: 'entry.data',
@@ -133,6 +145,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '34',
     breaks: 'a write that completes late marks the entries that have replaced its own as durable',
+    foundBy: 'node-died',
     file: 'src/raft/persist-tracker.js',
     text: 'write.covers = logIndex(Math.min(write.covers, last));',
     replacement: 'void write;',
@@ -143,6 +156,7 @@ export const replicationMutants: readonly Mutant[] = [
     breaks:
       'a follower that rejects an append always hints at its last entry, and the leader trusts ' +
       'the hint',
+    foundBy: 'liveness',
     file: FOLLOWING,
     text: 'const hintIndex = log.lastAtMost(candidate, message.prevTerm);',
     replacement: 'const hintIndex = candidate;',
@@ -165,6 +179,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '36',
     breaks: 'vote and term are written separately, not atomically',
+    foundBy: 'one-vote',
     file: 'src/node/disk/disk-writer.js',
     text: 'const writing = this.#store.write(batch);',
     replacement:
@@ -177,6 +192,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '37',
     breaks: 'bytes in flight are still counted after replication to a follower was reset',
+    foundBy: 'node-died',
     file: 'src/raft/inflight-window.js',
     text: '        this.#head = 0;\n        this.#bytes = 0;',
     replacement: '        this.#head = 0;',

@@ -7,6 +7,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-nested',
     breaks: 'the branches of nested transactions require no permissions',
+    foundBy: 'rights',
     file: 'src/registry/authorization/command-permissions.js',
     text: 'permissionsForTxn(op, now, all);',
     replacement: ';',
@@ -15,6 +16,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-watch',
     breaks: 'a watch continues after its client has lost read permission',
+    foundBy: 'rights',
     file: 'src/server/watches/watch-hub.js',
     text: 'if (watcher.rights === rights)',
     replacement: 'if (true)',
@@ -23,6 +25,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-seed',
     breaks: 'a cluster that is restored from a backup is open to all clients',
+    foundBy: 'restored-rights',
     file: 'src/registry/snapshot/seed.js',
     text: 'raised.rights = raised.rights.with(rights.records);',
     replacement: '',
@@ -32,6 +35,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-forged',
     breaks: 'a node trusts the login that a client has written into its command',
+    foundBy: 'rights',
     file: 'src/registry/schema/codec/command.js',
     text: 'tag === undefined || tag === LOGIN_TAG ||',
     replacement: 'tag === undefined ||',
@@ -49,6 +53,7 @@ export const rightsMutants: readonly Mutant[] = [
     breaks:
       'a restarted node authorizes by the stale permissions in its snapshot until it hears ' +
       'from a leader',
+    foundBy: 'enforced-rights',
     file: 'src/server/auth/rights-recovery.js',
     text: 'appliedIndex >= Math.min(replayTarget, lastChange)',
     replacement: 'true',
@@ -57,6 +62,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-empty',
     breaks: 'a node with an empty store is open to all clients until it has received the state',
+    foundBy: 'rights',
     file: 'src/node/apply/replay-target.js',
     text: 'this.#isAdmitted ? this.#raft.inheritedIndex : Infinity',
     replacement: 'this.#raft.inheritedIndex',
@@ -67,6 +73,7 @@ export const rightsMutants: readonly Mutant[] = [
     id: 'rights-reinstall',
     breaks:
       'the program that embeds a node writes as the anonymous user while the node is reinstalled',
+    foundBy: 'rights',
     file: 'src/server/auth/logins.js',
     text: 'previousLevel === undefined && this.recovery.isBlank',
     replacement: 'false',
@@ -76,6 +83,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-token',
     breaks: 'an expired token works until a leader removes it',
+    foundBy: 'enforced-rights',
     file: 'src/server/auth/logins.js',
     text: 'date !== Infinity && date <= this.date',
     replacement: 'false',
@@ -84,6 +92,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-compact',
     breaks: 'the leader proposes the compaction that a full cluster needs as the anonymous user',
+    foundBy: 'convergence',
     file: 'src/registry/leader/leader-side.js',
     text: 'mayHaveLogin ? { ...BARE_HEADER, login: NODE } : BARE_HEADER',
     replacement: 'BARE_HEADER',

@@ -8,6 +8,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '17',
     breaks: 'a leader serves reads without confirming with a majority that it is still the leader',
+    foundBy: 'read-fresh',
     file: READS,
     text: 'id === core.id ? role.rounds.round : (role.progress.get(id)?.ackedRound ?? 0)',
     replacement: 'role.rounds.round + 0 * id.length',
@@ -16,6 +17,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '18',
     breaks: 'a leader serves reads before it has committed an entry of its term',
+    foundBy: 'read-fresh',
     file: READS,
     text: 'if (termHasCommitted(core, role))\n        role.reads.fresh.push(read);',
     replacement: 'if (role.rounds.round >= 0)\n        role.reads.fresh.push(read);',
@@ -24,6 +26,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '19',
     breaks: "a leader's lease starts when the response arrives, not when the heartbeat was sent",
+    foundBy: 'read-fresh',
     file: READS,
     text: 'progress.ackedRoundTick = role.rounds.tickOf(round);',
     replacement: 'progress.ackedRoundTick = core.tickCount;',
@@ -32,6 +35,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'sleep-lease',
     breaks: 'a leader trusts its lease after its host was suspended, since its clock stopped',
+    foundBy: 'read-fresh',
     file: 'src/system/machine-clock.js',
     text: 'this.#asleepMs += sleptMs;',
     replacement: 'void sleptMs;',
@@ -40,6 +44,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'sleep-lock',
     breaks: 'a client trusts its locks after its host was suspended, since its clock stopped',
+    foundBy: 'lock',
     file: SESSION_CLOCK,
     // The simulated environment also has the monotonic clock of the platform.
     text: 'const now = this.environment.now();',
@@ -59,6 +64,7 @@ export const serviceMutants: readonly Mutant[] = [
     id: 'uptime-leap',
     breaks:
       'a jump in uptime without one in the wall clock counts as a suspend, and ends live sessions',
+    foundBy: 'sessions',
     file: 'src/system/machine-clock.js',
     text: 'const sleptMs = Math.min(uptimeStepMs, wallStepMs);',
     replacement: 'const sleptMs = uptimeStepMs;',
@@ -67,6 +73,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'lost-delay',
     breaks: 'a lock holder that lost its session closes it, which skips the lock delay',
+    foundBy: 'lock',
     file: 'src/client/time/session-clock.js',
     text: 'return this.#left.has(id);',
     replacement: 'return false;',
@@ -75,6 +82,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '23',
     breaks: 'snapshots omit the cached results that deduplicate retries',
+    foundBy: 'state-equal',
     file: 'src/registry/snapshot/snapshot-writer.js',
     text: 'for (const [sequence, result] of window.results()) {',
     replacement: 'for (const [sequence, result] of []) {',
@@ -82,6 +90,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '27',
     breaks: 'fencing tokens come from a node-local counter, not from the log',
+    foundBy: 'state-equal',
     file: 'src/registry/store/lock-queue.js',
     text: 'return { session, token: entry.latest.createRevision, entry, terms };',
     replacement:
@@ -91,6 +100,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '28',
     breaks: 'an unlock does not check its fencing token',
+    foundBy: 'lock',
     file: 'src/registry/commands/locks.js',
     text: 'if (queueEntry?.token !== token) {',
     replacement: 'if (queueEntry === undefined) {',
@@ -98,6 +108,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '29',
     breaks: "TTLs expire by each node's own clock, not by the time in the log",
+    foundBy: 'state-equal',
     file: 'src/registry/apply.js',
     text: 'store.time = Math.max(store.time, Math.floor(time));',
     replacement: 'store.time = Math.max(store.time, Date.now());',
@@ -105,6 +116,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '30',
     breaks: 'a watch resumes at the last revision that it received, not at the next',
+    foundBy: 'watch',
     file: 'src/client/watches/watch-stream.js',
     text: 'this.#next = revision.revision + 1;',
     replacement: 'this.#next = revision.revision;',
@@ -112,6 +124,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '30b',
     breaks: 'a watch that begins at a compacted revision skips the gap silently',
+    foundBy: 'watch',
     file: 'src/registry/event-feed.js',
     text:
       'if (from <= compactRevision)\n' +
@@ -121,6 +134,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '39',
     breaks: 'later reads are confirmed by responses to the heartbeat round of an earlier read',
+    foundBy: 'read-fresh',
     file: READS,
     text: 'const round = role.rounds.begin(core.tickCount);',
     replacement: 'const round = (role.readRound ??= role.rounds.begin(core.tickCount));',
@@ -129,6 +143,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '40',
     breaks: 'responses to forwarded requests go to the wrong callers',
+    foundBy: 'register',
     file: 'src/node/calls/forward-sender.js',
     text: 'for (const { slot, result: reply } of this.#decode(response.from, result.payload)) {',
     replacement:
@@ -139,6 +154,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '41',
     breaks: 'a client that stops waiting for a lock stays in the queue',
+    foundBy: 'lock',
     file: 'src/client/locks/locks.js',
     text: 'await cleanup.release(this.place(token));',
     replacement: ';',
@@ -147,6 +163,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '52',
     breaks: 'a read waits for responses from all voters, not from a majority',
+    foundBy: 'liveness',
     file: READS,
     text: 'const confirmed = quorumValue(voters, outgoing, (id) =>',
     replacement:
@@ -156,6 +173,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '53',
     breaks: 'a watch that resumes at another node receives nothing more, and no error',
+    foundBy: 'convergence',
     file: 'src/client/watches/watch-stream.js',
     text: 'for (const revision of revisions) {',
     replacement: 'for (const revision of this.#attachCount > 1 ? [] : revisions) {',
@@ -164,6 +182,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '60',
     breaks: 'a node checks a lock queue entry before it has applied the command that created it',
+    foundBy: 'workload',
     file: 'src/server/requests/lock-grants.js',
     text: 'if (place.token > this.#registry.revision)\n            return false;',
     replacement: '',
@@ -172,6 +191,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '61',
     breaks: "a put without a TTL keeps the key's previous TTL",
+    foundBy: 'watch',
     file: 'src/registry/commands/keys.js',
     text: 'expiresAt: ttlMs === 0 ? undefined : store.time + ttlMs,',
     replacement: 'expiresAt: ttlMs === 0 ? store.find(key)?.live?.expiresAt : store.time + ttlMs,',
@@ -180,6 +200,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '62',
     breaks: 'a forwarded request whose outcome is unknown is sent again',
+    foundBy: 'exactly-once',
     file: 'src/node/calls/forward-sender.js',
     text: "const notTaken = type === 'error' && reply.error.outcome === 'not-applied';",
     replacement: "const notTaken = type === 'error';",
@@ -188,6 +209,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'resend',
     breaks: 'a forwarded request is sent again after the connection to the leader broke',
+    foundBy: 'exactly-once',
     file: 'src/node/calls/forward-sender.js',
     text: 'if (outstanding.to !== peer)\n                continue;\n',
     replacement:
@@ -201,6 +223,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: 'map-own-write',
     breaks: 'a client does not see its own write in its copy of a map',
+    foundBy: 'map',
     file: 'src/client/maps/map-handle.js',
     text: "this.#replica.applyAhead({ type: 'put', key, revision, entry });",
     replacement: 'void entry;',
@@ -209,6 +232,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '63',
     breaks: 'a duplicate of a forwarded request is accepted again',
+    foundBy: 'exactly-once',
     file: 'src/node/calls/forward-receiver.js',
     text: 'if (requestId <= taken.through || taken.ids.has(requestId))',
     replacement: 'if (requestId <= taken.through)',
@@ -217,6 +241,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '64',
     breaks: 'a caller gets the result of the entry that replaced its own',
+    foundBy: 'acknowledged-in-log',
     file: 'src/node/calls/proposals.js',
     text: 'if (run.term !== term)',
     replacement: 'if (term === 0)',

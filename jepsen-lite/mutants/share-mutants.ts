@@ -7,6 +7,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'share-no-release',
     breaks: 'a holder keeps the lock of the store after its node has ended',
+    foundBy: 'takeover',
     file: STORE,
     text: 'await lock.release();',
     replacement: '',
@@ -14,6 +15,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'share-stale-address',
     breaks: 'calls fail if another cluster has taken the port of a killed holder',
+    foundBy: 'lock-kept',
     file: STORE,
     text: "code === 'wrong-cluster' ? undefined : code",
     replacement: 'code',
@@ -21,6 +23,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'share-first-level',
     breaks: 'a store whose first holder ended early stays at a level without jobs',
+    foundBy: 'dates-run',
     file: STORE,
     text: 'await node.raiseLevel(',
     replacement: 'void (',
@@ -28,6 +31,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'share-undated',
     breaks: 'a schedule that is declared right after the raise of such a store begins in 1970',
+    foundBy: 'date-due',
     file: 'src/node/engine.js',
     text: "entry.type === 'membership' && this.leaderSide.isActive",
     replacement: 'false',

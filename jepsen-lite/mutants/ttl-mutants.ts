@@ -8,6 +8,7 @@ export const ttlMutants: readonly Mutant[] = [
   {
     id: 'short-lease',
     breaks: 'the leader renews sessions for half of their TTL',
+    foundBy: 'session-ttl',
     file: LEASES,
     text: 'time + lease.ttlMs);',
     replacement: 'time + lease.ttlMs / 2);',
@@ -15,6 +16,7 @@ export const ttlMutants: readonly Mutant[] = [
   {
     id: 'lease-tenth',
     breaks: 'the leader renews sessions for nine tenths of their TTL',
+    foundBy: 'session-ttl',
     file: LEASES,
     text: 'time + lease.ttlMs);',
     replacement: 'time + lease.ttlMs * 0.9);',
@@ -23,6 +25,7 @@ export const ttlMutants: readonly Mutant[] = [
   {
     id: 'lease-opened',
     breaks: 'a session begins with three quarters of its TTL',
+    foundBy: 'lock',
     file: LEASES,
     text: 'const deadline = time + ttlMs;',
     replacement: 'const deadline = time + ttlMs * 0.75;',
@@ -31,6 +34,7 @@ export const ttlMutants: readonly Mutant[] = [
   {
     id: 'lease-from-response',
     breaks: 'a client counts the TTL from the response to a renewal, not from its request',
+    foundBy: 'lock',
     file: CLIENT_SESSION,
     text: 'this.#confirmed(sentAtMs);',
     replacement: 'this.#confirmed(this.#calls.environment.now());',
@@ -39,6 +43,7 @@ export const ttlMutants: readonly Mutant[] = [
   {
     id: 'short-delay',
     breaks: 'a lock passes on after half of its lock-delay',
+    foundBy: 'lock',
     file: 'src/registry/commands/session-cleanup.js',
     text: '.terms.delayMs;',
     replacement: '.terms.delayMs / 2;',

@@ -1,6 +1,6 @@
 /** Planted bugs: their edits and files, and what `jepsen-lite mutants` reports. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -31,6 +31,15 @@ test('[KIT-7] each mutant has its own id, and names what exists', () => {
     assert.ok(workloads.includes(workload), id);
     assert.ok(noticedBy === undefined || Object.hasOwn(SITUATIONS, noticedBy.name), id);
   }
+});
+
+test('[KIT-7] the check that finds a mutant is named in the kit', () => {
+  const kit = readdirSync('jepsen-lite', { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.ts') && !path.startsWith('mutants'))
+    .map((path) => readFileSync(join('jepsen-lite', path), 'utf8'))
+    .join('');
+  const unknown = mutants.filter(({ foundBy }) => foundBy && !kit.includes(`'${foundBy}'`));
+  assert.deepEqual(unknown, []);
 });
 
 test('[KIT-7] a text that does not occur exactly once is rejected', () => {
