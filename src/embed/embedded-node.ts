@@ -84,7 +84,7 @@ export interface EmbeddedNode extends AsyncDisposable {
    *
    * @example
    * for await (const { term, signal } of node.leaderships()) {
-   *   await handOutWork({ term, signal }).catch(report);
+   *   await handOutWork({ term, signal }).catch(console.error);
    * }
    */
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership>;

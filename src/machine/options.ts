@@ -114,7 +114,7 @@ export interface StateMachineOptions<S extends object, I, C, R, Q, A, E, V = nev
    * would apply it differently.
    *
    * @example
-   * needs: ({ type }: Order) => (type === 'cancel' ? 2 : 1),
+   * const needs = ({ type }: { type: string }) => (type === 'cancel' ? 2 : 1);
    */
   readonly needs?: (command: C) => number;
   /**
@@ -124,7 +124,16 @@ export interface StateMachineOptions<S extends object, I, C, R, Q, A, E, V = nev
    * Write a long one as a generator function: at each `yield` the node can renew sessions.
    *
    * @example
-   * migrate: { 2: ({ old, seats }) => old.forEach((name, seat) => seats.set(seat, { name })) }
+   * defineStateMachine({
+   *   name: 'seats',
+   *   version: 2,
+   *   state: () => ({
+   *     old: new StateMap<number, string>(),
+   *     seats: new StateMap<number, { name: string }>(),
+   *   }),
+   *   migrate: { 2: ({ old, seats }) => old.forEach((name, seat) => seats.set(seat, { name })) },
+   *   apply: ({ seats }, seat: number) => seats.delete(seat),
+   * });
    */
   readonly migrate?: Readonly<Record<number, (state: StateOf<NoInfer<S>>) => void>>;
   /**

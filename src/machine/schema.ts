@@ -13,7 +13,12 @@ export type { StandardSchema };
  * Returns a schema that only declares a type, and validates nothing.
  *
  * @example
- * defineStateMachine({ command: ofType<{ add: number }>(), ... })
+ * defineStateMachine({
+ *   name: 'counter',
+ *   command: ofType<{ add: number }>(),
+ *   state: () => ({ count: 0 }),
+ *   apply: (state, { add }) => (state.count += add),
+ * });
  */
 export function ofType<T>(): StandardSchema<T, T> {
   const validate = (value: unknown): Validation<T> => ({ value: value as T });

@@ -190,11 +190,23 @@ export interface HashTree {
    * if one of them is not locked.
    *
    * @example
-   * const keys = await registry.hashTree.compare(
-   *   { local: 'a', remote: 'b' },
-   *   (found, all) => (found.type === 'keyDiffs' ? [...all, ...found.diffs] : all),
-   *   [],
-   * );
+   * const { hashTree } = registry;
+   * if ((await hashTree.lock()).type !== 'ok') throw new Error('another comparison is running');
+   * try {
+   *   for (const node of ['a', 'b']) {
+   *     while ((await hashTree.prefixHash([], { node })).type === 'ongoing_update') {
+   *       await new Promise((resolve) => setTimeout(resolve, 50));
+   *     }
+   *   }
+   *   const keys = await hashTree.compare<KeyDifference[]>(
+   *     { local: 'a', remote: 'b' },
+   *     (found, all) => (found.type === 'keyDiffs' ? [...all, ...found.diffs] : all),
+   *     [],
+   *   );
+   *   console.log(`${keys.length} keys differ`);
+   * } finally {
+   *   await hashTree.release();
+   * }
    */
   compare<Result>(
     options: TreeCompareOptions,

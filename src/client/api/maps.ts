@@ -227,7 +227,7 @@ export interface RegistryMaps {
    *   schema: z.object({ enabled: z.boolean(), share: z.number().min(0).max(1).default(1) }),
    * });
    * await flags.put('new-checkout', { enabled: true });
-   * if (flags.get('new-checkout')?.enabled) ...
+   * if (flags.get('new-checkout')?.enabled) console.log('the new checkout is on');
    */
   map<Schema extends z.core.$ZodType>(
     name: string,
