@@ -1,21 +1,23 @@
 /// <reference types="node" preserve="true" />
 /**
- * Holdfast: Raft consensus in your process, driving a locking registry over the log store you
- * choose.
+ * Holdfast is a Raft key-value store with locks, which you embed in your Node.js processes.
  *
  * ```ts
  * import { Holdfast } from 'holdfast';
- * import { SqliteLogStore } from 'holdfast/adapters/sqlite';
  *
- * await using node = await Holdfast.start({
- *   id: 'a',
- *   peers: { a: '10.0.0.1:7400', b: '10.0.0.2:7400', c: '10.0.0.3:7400' },
- *   store: new SqliteLogStore({ path: 'data/a.db' }),
- * });
- * await node.registry.put('config/rate', '100', { ttl: '10m' });
- * await node.registry.withLock('jobs/nightly', { wait: '5s' }, async ({ token, signal }) => {
- *   await runNightlyJob({ fencingToken: token, signal });
- * });
+ * const node = Holdfast.service('shop');
+ * const { registry } = node;
+ * await node.start();
+ *
+ * await registry.lock('runs'); // Other processes wait here.
+ * const record = await registry.get('runs');
+ * const count = Number(record?.text() ?? 0) + 1;
+ * await registry.put('runs', String(count), { ttl: '1h' });
+ * await registry.persist('runs'); // Removes the TTL.
+ * await registry.unlock('runs');
+ *
+ * console.log(`run ${count}`);
+ * await node.stop();
  * ```
  */
 export * from './embed/index.ts';

@@ -89,6 +89,7 @@ const LONG = [
   'test/cli/verify.test.ts',
   'test/client/hostile-responses.test.ts',
   'test/docs/nightly-job.test.ts',
+  'test/docs/readme-faults.test.ts',
   'test/docs/replicas.test.ts',
   'test/docs/your-locks.test.ts',
   'test/embed/auto-backups.test.ts',

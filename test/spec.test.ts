@@ -185,3 +185,13 @@ test('each invariant of ARCHITECTURE.md names a rule, and checks that its checke
     }
   }
 });
+
+test('the diagram of ARCHITECTURE.md has every folder', () => {
+  const [diagram = ''] = /^┌[^]*?^```/m.exec(readFileSync('ARCHITECTURE.md', 'utf8'))!;
+  const withoutPurposes = diagram.replaceAll(/^(│[A-Z ]+\S+).*|\(.*?\)/gm, '$1');
+  const names = withoutPurposes.toLowerCase().split(/[\s,]+/);
+  const missing = ['src', 'src/gateways', 'adapters']
+    .flatMap((folder) => readdirSync(folder, { withFileTypes: true }))
+    .filter((entry) => entry.isDirectory() && !names.includes(entry.name));
+  assert.deepEqual(missing, []);
+});

@@ -127,11 +127,12 @@ function overview(pages: readonly EntryPage[], places: Places): string {
     return `[\`${text}\`](api/${file}#${slug})`;
   };
   const main = pages[0]!.entry.exports;
+  const exported = pages.flatMap(({ entry }) => entry.exports);
   const first = FIRST_NAMES.map(([call, name, use]) => {
     return inCells(
       link(
         call,
-        main.find((one) => one.name === name)!,
+        exported.find((one) => one.name === name)!,
       ),
       use,
     );
@@ -161,7 +162,7 @@ function overview(pages: readonly EntryPage[], places: Places): string {
   return [
     GENERATED,
     '# API',
-    'Most programs need only these names from `holdfast`. Nodes and clients both have a ' +
+    'Most programs need only these names. Nodes and clients both have a ' +
       '`registry`, and every setting has a default.',
     table(first),
     'The sections below list all exports by task. ' +

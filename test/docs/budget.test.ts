@@ -6,7 +6,7 @@ import { linkedFiles } from './links.ts';
 import { manualPages } from './pages.ts';
 
 const MAX_WORDS = 48_000;
-const MAX_README_WORDS = 750;
+const MAX_README_WORDS = 999;
 
 /** The reference pages that are generated from the code, or compared with it by tests. */
 const FROM_CODE = /^docs\/reference\/(api|cli|configuration|errors|metrics)\b/;

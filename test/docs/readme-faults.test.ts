@@ -1,0 +1,27 @@
+/** The README's slow listings: three nodes of which one is killed, and the fault kit. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { freePorts } from '../support/ports.ts';
+import { linesOf, listing, promisedBy } from './readme.ts';
+
+const FIRST_PORT = 7521;
+
+test("the README's count goes on after one of three nodes is killed", async () => {
+  const ports = await freePorts(9);
+  const steps = [
+    'touch printed; exec > >(tee printed)',
+    listing('replica.mjs'),
+    'until [ $(wc -l < printed) -eq 3 ]; do sleep 0.2; done',
+    listing('kill -9'),
+  ];
+  const script = steps
+    .join('\n')
+    .replaceAll(/752\d/g, (port) => String(ports[Number(port) - FIRST_PORT]));
+  assert.deepEqual((await linesOf(script)).toSorted(), promisedBy(script));
+});
+
+test("the README's simulations pass, and its planted bug is found", async () => {
+  const command = 'node node_modules/holdfast/bin/jepsen-lite.js';
+  const lines = await linesOf(listing('jepsen-lite').replaceAll('npx jepsen-lite', command));
+  assert.match(lines.join('\n'), /commit-term/);
+});
