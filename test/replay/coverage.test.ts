@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { levelFor, LEVELS } from '../../src/base/index.ts';
+import { levelFor, LEVELS, supports } from '../../src/base/index.ts';
 import {
   BARE_HEADER,
   CLUSTER_LIMIT_TABLE,
@@ -250,3 +250,13 @@ for (const { level } of JOB_LEVELS) {
     assert.deepEqual(missing, [], `the log lacks ${missing.join(', ')}: ${remedy}`);
   });
 }
+
+test('[LEVEL-42] both logs of a level with rules for recoveries have a recovery', () => {
+  for (const { level } of LEVELS.filter((one) => supports(one.level, 'keptEntries'))) {
+    for (const part of ['level', 'jobs'] as const) {
+      const entries = readLog(level, part).sections.flatMap((section) => section.entries);
+      const hasRecovery = entries.some(({ seed }) => seed !== undefined);
+      assert.ok(hasRecovery, `add a recovery, and run ${commandToRecord(level, part)}`);
+    }
+  }
+});

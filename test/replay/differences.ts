@@ -63,7 +63,8 @@ export function unlessMalformed<T>(decode: () => T): T | undefined {
   }
 }
 
-function describeEntry({ subject }: Section, { command, level }: RecordedEntry): string {
+function describeEntry({ subject }: Section, { command, level, seed }: RecordedEntry): string {
+  if (seed !== undefined) return 'a recovery';
   if (command === undefined) return level === undefined ? 'a clock note' : `level ${level} begins`;
   if (subject === 'machine') return shown(command);
   return shown(unlessMalformed(() => decodeCommand(toBytes(command))) ?? command);

@@ -6,7 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { LEVELS, supports } from '../../src/base/index.ts';
 
-/** A log entry. It has one of `command`, `level` and `note`. */
+/** A log entry. It has one of `command`, `level`, `note` and `seed`. */
 export interface Entry {
   readonly index: number;
   readonly term: number;
@@ -17,6 +17,8 @@ export interface Entry {
   readonly level?: number;
   /** A leader's note of its wall clock. */
   readonly note?: string;
+  /** The snapshot with which a recovered cluster begins. It replaces the state. */
+  readonly seed?: string;
   /** The part of the entry that an operator has marked to skip, or the start of its name. */
   readonly skip?: string;
 }

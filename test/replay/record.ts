@@ -20,7 +20,7 @@ async function record(build: Build, level: number, scenario: Scenario): Promise<
   const { name, subject = 'registry', rises = false } = scenario;
   const log = new Recorder({ build, level, subject });
   if (!rises && level !== FIRST_LEVEL) log.raise(level);
-  scenario.write(log);
+  await scenario.write(log);
   log.checkpoint();
   const outcomes = await replay(
     build,

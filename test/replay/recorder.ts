@@ -31,7 +31,7 @@ export interface Scenario {
   readonly subject?: Subject;
   /** The section begins at the first level, and raises the level itself. */
   readonly rises?: true;
-  write(log: Recorder): void;
+  write(log: Recorder): void | Promise<void>;
 }
 
 type ResultOf<Type> = Extract<RegistryResult, { type: Type }>;
@@ -102,6 +102,14 @@ export class Recorder {
   /** Writes a leader's note that its wall clock shows `date`. */
   note(date: number): void {
     this.#append({ note: toText(new ByteWriter().varint(date - this.time).finish()) });
+  }
+
+  /** Goes on as a cluster that was recovered from this state. Resolves to its hold in ms. */
+  async recover(): Promise<number> {
+    const { seed, holdMs } = await this.#replica.seed(this.index);
+    this.#append({ seed: toText(seed) });
+    this.checkpoint();
+    return holdMs;
   }
 
   /** Writes a command as it is. For `skip` see `Entry`. */

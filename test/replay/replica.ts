@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../src/base/index.ts';
 import type { ApplyContext, StateMachine } from '../../src/node/index.ts';
-import type { HostedMachine } from '../../src/registry/index.ts';
+import type { HostedMachine, RegistryStateMachine } from '../../src/registry/index.ts';
 import type { Build } from './builds.ts';
 import { toBytes, toText, type Entry, type Subject } from './log-file.ts';
 import type { Outcome, Section } from './log-file.ts';
@@ -22,7 +22,7 @@ const SNAPSHOT_CONTEXT = { version: 1 };
 export class Replica {
   readonly machine: StateMachine;
   readonly #program: Program;
-  readonly #readNote: ((note: Uint8Array, time: number) => void) | undefined;
+  readonly #registry: RegistryStateMachine | undefined;
   #level: Entry | undefined;
 
   constructor(program: Program) {
@@ -38,15 +38,15 @@ export class Replica {
       machines.set(name, scriptedMachine(build, level, name).guest() as HostedMachine);
     }
     const jobs = level >= 5 && { jobs: new build.JobsMachine() };
-    const registry = new build.RegistryStateMachine({ machines, ...jobs });
-    this.machine = registry;
-    this.#readNote = (note, time) => new build.WallClock(() => 0, registry).read(note, time);
+    this.#registry = new build.RegistryStateMachine({ machines, ...jobs });
+    this.machine = this.#registry;
   }
 
   /** Applies an entry, and returns its result if it is a command. */
   apply(entry: Entry): string | undefined {
-    const { command, level, note, time } = entry;
-    if (note !== undefined) this.#readNote!(toBytes(note), time);
+    const { command, level, note, seed, time } = entry;
+    if (seed !== undefined) this.#beginWith(toBytes(seed));
+    if (note !== undefined) this.#readNote(toBytes(note), time);
     if (level !== undefined) {
       this.#level = entry;
       this.machine.levelRaised?.(level, contextOf(entry));
@@ -59,12 +59,25 @@ export class Replica {
     }
   }
 
-  async snapshot(): Promise<Buffer> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of this.machine.snapshot(SNAPSHOT_CONTEXT)) {
-      chunks.push(Buffer.from(chunk));
-    }
-    return Buffer.concat(chunks);
+  #readNote(note: Uint8Array, time: number): void {
+    new this.#program.build.WallClock(() => 0, this.#registry!).read(note, time);
+  }
+
+  #beginWith(seed: Uint8Array): void {
+    const restorer = this.#registry!.restorer();
+    restorer.push(seed);
+    restorer.finish();
+  }
+
+  snapshot(): Promise<Buffer> {
+    return concatenated(this.machine.snapshot(SNAPSHOT_CONTEXT));
+  }
+
+  /** Returns the seed that a survivor makes of this state, and the length of its hold. */
+  async seed(index: number): Promise<{ seed: Buffer; holdMs: number }> {
+    const survivor = (await this.restored(await this.snapshot())).#registry!;
+    const { holdMs } = survivor.beginHold();
+    return { seed: await concatenated(survivor.intoSeed(index)), holdMs };
   }
 
   /** Starts another replica from a snapshot of this one. */
@@ -82,6 +95,12 @@ function contextOf({ index, term, time, skip }: Entry): ApplyContext {
   const begin = (part: number | string): string | undefined =>
     String(part).startsWith(skip) ? `${index}.${part}` : undefined;
   return { index, term, time, parts: { begin } };
+}
+
+async function concatenated(source: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of source) chunks.push(Buffer.from(chunk));
+  return Buffer.concat(chunks);
 }
 
 async function* oneChunk(chunk: Uint8Array): AsyncGenerator<Uint8Array> {

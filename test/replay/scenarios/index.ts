@@ -15,6 +15,7 @@ import { MACHINE_STATE } from './machine-state.ts';
 import { MACHINES } from './machines.ts';
 import { MEMORY } from './memory.ts';
 import { PERMISSIONS } from './permissions.ts';
+import { JOB_RECOVERIES, RECOVERIES } from './recoveries.ts';
 import { SESSIONS } from './sessions.ts';
 import { TIMERS } from './timers.ts';
 import { TRANSACTIONS } from './transactions.ts';
@@ -36,9 +37,10 @@ const REGISTRY: readonly Scenario[] = [
   ...MACHINE_CALLS,
   ...MACHINE_STATE,
   ...GENERATED,
+  ...RECOVERIES,
 ];
 
 export const SCENARIOS: Readonly<Record<Part, readonly Scenario[]>> = {
   level: REGISTRY,
-  jobs: [...JOBS, ...JOB_EDGES, ...JOB_HANDLES],
+  jobs: [...JOBS, ...JOB_EDGES, ...JOB_HANDLES, ...JOB_RECOVERIES],
 };
