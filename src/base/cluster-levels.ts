@@ -5,10 +5,10 @@
  */
 
 /** This release; the same as `version` in package.json. */
-export const RELEASE = '0.6.0';
+export const RELEASE = '0.7.0';
 
 /** The first release that supports each level, from level 1 on. */
-const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'];
+const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
 
 /**
  * Every format and rule that came after the first release, with the level that brings it. Add one

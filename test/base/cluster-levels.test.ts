@@ -63,6 +63,17 @@ const RELEASED = {
     'scheduleOverlap',
     'countedCalls',
   ],
+  6: [
+    'strictJobRequests',
+    'datedAccept',
+    'keptEntries',
+    'isolatedRepeats',
+    'jobHandles',
+    'jobRetention',
+    'openingCommands',
+    'conditionalClose',
+    'lockReserve',
+  ],
 };
 
 test('a released level keeps its features', () => {

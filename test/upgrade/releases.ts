@@ -11,6 +11,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.3.0', commit: '8631c67feaaa3a7955002e6a95a482a722353ac7' },
   { version: '0.4.0', commit: 'd8ca7629872f607456087f5dabd5f3cca793ec2b' },
   { version: '0.5.0', commit: '33291a90bb88bd89989dfab070fdc8fb35cef5f7' },
+  { version: '0.6.0', commit: '9ccd4ff9fcdcdca3c6fbf6a21a20c95247a364a0' },
 ];
 
 /** Where a release is kept packed, for clones whose history does not reach back to it. */
