@@ -1,17 +1,12 @@
 /** The leader's view of the replicas: their offers, and whether the members respond. */
-import type { ReplicaRole, ReplicaState, ReplicaSummary } from '../../base/index.ts';
+import type { ReplicaState, ReplicaSummary } from '../../base/index.ts';
 import { hasStore, isVoter, memberOf } from '../../raft/index.ts';
 import type { Member, NodeId, RaftStatus } from '../../raft/index.ts';
 import type { Offer } from '../../transport/index.ts';
+import { hasEnded, isUnfit, silenceLimits, stateOf } from './member-state.ts';
+import type { MemberFacts, SilenceLimits } from './member-state.ts';
 import type { Candidate } from './plan.ts';
 
-/** A spare or standby that has been silent for this long loses its role to other replicas. */
-const QUIET_MS = 3_000;
-/**
- * The silence after which a member counts as dead. It is short, because replicas have ephemeral
- * disks, and each missing copy puts the data at risk.
- */
-const DEAD_MS = 10_000;
 /** A replica that the leader could not reach, or whose store failed, gets no data for this long. */
 const EXCLUSION_MS = 30_000;
 export const MAX_REPLICAS = 1_000;
@@ -34,12 +29,10 @@ export class Roster {
   /** When each member last responded to Raft, or became known to this leader. */
   readonly #respondedAt = new Map<NodeId, number>();
   readonly #excludedUntil = new Map<NodeId, number>();
-  readonly #quietMs: number;
-  readonly #deadMs: number;
+  readonly #limits: SilenceLimits;
 
   constructor(isConnected: (id: NodeId) => boolean, electionTimeoutMs: number = 0) {
-    this.#quietMs = Math.max(QUIET_MS, 2 * electionTimeoutMs);
-    this.#deadMs = Math.max(DEAD_MS, 4 * electionTimeoutMs);
+    this.#limits = silenceLimits(electionTimeoutMs);
     this.#isConnected = isConnected;
   }
 
@@ -72,7 +65,7 @@ export class Roster {
       if (received.atMs > (newestAt.get(address)?.atMs ?? -1)) newestAt.set(address, received);
     }
     for (const [id, received] of this.#offers) {
-      const isOver = nowMs - received.atMs > this.#deadMs;
+      const isOver = nowMs - received.atMs > this.#limits.deadMs;
       const isReplaced = newestAt.get(received.offer.address) !== received;
       if (!isMember(id) && (isOver || isReplaced)) this.#offers.delete(id);
     }
@@ -81,66 +74,65 @@ export class Roster {
     const ofMembers = (Object.entries(members) as [NodeId, Member][]).map(([id, member]) => {
       const address = this.#offers.get(id)?.offer.address ?? member.address;
       const isTaken = (newestAt.get(address)?.offer.id ?? id) !== id;
-      return { ...this.#member(raft, id, isTaken, nowMs), address };
+      const facts = this.#factsOf(raft, id, isTaken, nowMs);
+      this.#record(id, facts, nowMs);
+      return { ...this.#offered(id, nowMs), ...this.#member(raft, id, facts), address };
     });
     return [...ofMembers, ...this.spares(raft).map(({ id }) => this.#spare(id as NodeId, nowMs))];
   }
 
   #spare(id: NodeId, nowMs: number): Candidate {
     const { offer, atMs, hasLeft } = this.#offers.get(id)!;
-    const state = hasLeft || nowMs - atMs > this.#quietMs || this.isExcluded(id) ? 'quiet' : 'up';
+    const state =
+      hasLeft || nowMs - atMs > this.#limits.quietMs || this.isExcluded(id) ? 'quiet' : 'up';
     const { address } = offer;
     return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
   }
 
-  /**
-   * Describes a member. Its liveness follows from its responses to Raft, since it may send no
-   * offers. `isTaken`: another replica now has its address.
-   */
-  #member(
-    raft: RaftStatus,
-    id: NodeId,
-    isTaken: boolean,
-    nowMs: number,
-  ): Omit<Candidate, 'address'> {
-    const member = raft.membership.members[id]!;
+  #factsOf(raft: RaftStatus, id: NodeId, isAddressTaken: boolean, nowMs: number): MemberFacts {
     const progress = raft.progress[id];
-    const isSelf = id === raft.id;
     const received = this.#offers.get(id);
-    const {
-      state: offered = 'up',
-      isFilled = true,
-      hasStoreFailed = false,
-    } = received?.offer ?? {};
-    const isActive = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
+    const isConnected = this.#isConnected(id);
+    const isActive = id === raft.id || (progress?.recentlyActive === true && isConnected);
+    const hasStoreFailed = received?.offer.hasStoreFailed === true;
     // A member with a failed store counts as unresponsive: it responds to heartbeats, but
     // acknowledges no entry.
     const responds = isActive && !hasStoreFailed;
-    if (responds || !this.#respondedAt.has(id)) this.#respondedAt.set(id, nowMs);
-    const silentMs = nowMs - this.#respondedAt.get(id)!;
-    const role: ReplicaRole = isVoter(raft.membership, id) ? 'voter' : 'standby';
-    const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
-    // A long election timeout allows for a blocked process, but that keeps its connections.
-    const isCut = silentMs > QUIET_MS && !this.#isConnected(id) && progress?.match !== 0;
-    if (received !== undefined) received.hasLeft = isCut && nowMs - received.atMs > QUIET_MS;
-    const isQuiet = role === 'voter' || received?.hasLeft || silentMs > this.#quietMs;
-    let state: Candidate['state'] = offered;
-    if (!responds && isTaken) state = 'replaced';
-    else if (silentMs > this.#deadMs) state = 'dead';
-    // A leaving replica that falls silent may have been killed, and more may follow. `late` makes
-    // the plan replace it at once.
-    else if (offered !== 'up') state = silentMs > this.#quietMs ? 'late' : offered;
-    else if (!responds && isQuiet) state = 'quiet';
-    const isUnreached = silentMs > this.#quietMs && progress?.match === 0;
-    const isUnfit =
-      (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > this.#quietMs);
-    if (isUnfit) this.#excludedUntil.set(id, nowMs + EXCLUSION_MS);
-    else if (responds) this.#excludedUntil.delete(id);
     return {
-      ...this.#offered(id, nowMs),
-      role,
-      state,
-      isFilled: responds && holdsLog && isFilled && member.standsDown !== true,
+      role: isVoter(raft.membership, id) ? 'voter' : 'standby',
+      offered: received?.offer.state ?? 'up',
+      offerAgeMs: received === undefined ? 0 : nowMs - received.atMs,
+      responds,
+      silentMs: responds ? 0 : nowMs - (this.#respondedAt.get(id) ?? nowMs),
+      isConnected,
+      isUnreached: progress?.match === 0,
+      hasStoreFailed,
+      isAddressTaken,
+    };
+  }
+
+  /** Keeps what later updates need to know of a member, also once it is a spare. */
+  #record(id: NodeId, facts: MemberFacts, nowMs: number): void {
+    if (facts.responds || !this.#respondedAt.has(id)) this.#respondedAt.set(id, nowMs);
+    const received = this.#offers.get(id);
+    if (received !== undefined) received.hasLeft = hasEnded(facts);
+    if (isUnfit(facts, this.#limits)) this.#excludedUntil.set(id, nowMs + EXCLUSION_MS);
+    else if (facts.responds) this.#excludedUntil.delete(id);
+  }
+
+  #member(
+    raft: RaftStatus,
+    id: NodeId,
+    facts: MemberFacts,
+  ): Pick<Candidate, 'role' | 'state' | 'isFilled'> {
+    const member = raft.membership.members[id]!;
+    const isReplicating = raft.progress[id]?.state === 'replicate' && hasStore(member);
+    const holdsLog = id === raft.id || isReplicating;
+    const reportsFilled = this.#offers.get(id)?.offer.isFilled ?? true;
+    return {
+      role: facts.role,
+      state: stateOf(facts, this.#limits),
+      isFilled: facts.responds && holdsLog && reportsFilled && member.standsDown !== true,
     };
   }
 
