@@ -118,14 +118,14 @@ const bugs: readonly Mutant[] = [
     id: 'job-unblocked',
     breaks: 'a replacement runs beside the job that it replaces',
     file: 'src/jobs/add.js',
-    text: 'holder && stays ? Lane.blocked : undefined',
+    text: 'isRunning ? Lane.blocked : undefined',
     replacement: 'undefined',
   },
   {
     id: 'job-unreplaced',
     breaks: 'a waiting job runs although it was replaced',
     file: 'src/jobs/add.js',
-    text: 'stays ? undefined : holder',
+    text: 'holderStays ? undefined : holder',
     replacement: 'undefined',
   },
   {
