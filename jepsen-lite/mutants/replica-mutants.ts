@@ -79,9 +79,9 @@ const bugs: readonly Mutant[] = [
     id: 'hand-over-skipped',
     breaks: 'a stopping replica exits before it is removed from the cluster',
     foundBy: 'store-kept',
-    file: REPLICA,
-    text: 'const limitMs = hasData ? withDataMs',
-    replacement: 'const limitMs = hasData ? 0',
+    file: 'src/replica/leave-decision.js',
+    text: 'closing?.limitMs ?? handOver.forMs',
+    replacement: '0',
   },
   {
     id: 'hand-over-early',

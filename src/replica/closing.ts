@@ -11,6 +11,7 @@ import { STOP_STEP_MS, type ReplicaSummary } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import type { Offer, Placement } from '../transport/index.ts';
 import type { ReplicaBackups } from './contract.ts';
+import type { ClosingView } from './leave-decision.ts';
 import type { HandOver } from './phase.ts';
 
 /** A new leader has heard of all replicas after this long. */
@@ -67,8 +68,13 @@ export class Closing {
     this.#drainedAtMs = Math.min(this.#drainedAtMs, this.#environment.now());
   }
 
+  view(handOver: HandOver): ClosingView {
+    const { step, isOver } = this;
+    return { step, isOver, limitMs: this.#limitMs(handOver, step) };
+  }
+
   /** Returns how long this replica's hand-over may take. */
-  limitMs({ sinceMs, forMs }: HandOver, step: Placement['closing']): number {
+  #limitMs({ sinceMs, forMs }: HandOver, step: Placement['closing']): number {
     const drainMs = this.#drainedAtMs - sinceMs;
     if (step === undefined) return Math.max(forMs, drainMs + AFTER_DRAIN_MS);
     return Math.max(forMs, drainMs) + STOP_STEP_MS.finalBackup;
@@ -76,7 +82,7 @@ export class Closing {
 
   /** Returns what the offers of this leaving replica add. */
   offered(handOver: HandOver): Pick<Offer, 'stop' | 'isSealed'> {
-    const leftMs = handOver.sinceMs + this.limitMs(handOver, undefined) - this.#environment.now();
+    const leftMs = handOver.sinceMs + this.#limitMs(handOver, undefined) - this.#environment.now();
     const stop = leftMs === Infinity ? 'draining' : leftMs <= DUE_MS ? 'due' : undefined;
     return { stop, isSealed: this.#phase.type !== 'open' };
   }

@@ -53,6 +53,26 @@ export function nextPhase(phase: Phase, event: ReplicaEvent): Phase {
   }
 }
 
+/** What a replica does after each of its offers. */
+export type Duty =
+  | { readonly type: 'leave'; readonly handOver: HandOver }
+  | { readonly type: 'closeNode' | 'wait' | 'rememberCluster' | 'none' };
+
+export interface ClusterFacts {
+  /** The cluster has stopped with a final backup. */
+  readonly isOver: boolean;
+  readonly isSurveying: boolean;
+}
+
+export function dutyOf(phase: Phase, { isOver, isSurveying }: ClusterFacts): Duty {
+  if (phase.type === 'leaving') return { type: 'leave', handOver: phase.handOver };
+  // The next cluster may begin, so this one must serve no reads to a program that drains.
+  if (isOver) return { type: 'closeNode' };
+  if (phase.type === 'waiting') return { type: 'wait' };
+  if (phase.type === 'ready' && !isSurveying) return { type: 'rememberCluster' };
+  return { type: 'none' };
+}
+
 function endOf({ sinceMs, forMs }: HandOver): number {
   return sinceMs + forMs;
 }

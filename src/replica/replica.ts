@@ -7,7 +7,7 @@ import {
   messageOf,
   handOverLateMs,
   recoveryIn,
-  STOP_STEP_MS,
+  unreachable,
 } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
@@ -17,9 +17,11 @@ import { SETTLE_MS } from './bootstrap-rule.ts';
 import { Closing } from './closing.ts';
 import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { Initiative } from './initiative.ts';
+import { leaveDecision } from './leave-decision.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
-import { FIRST_PHASE, nextPhase, type HandOver, type Phase, type ReplicaEvent } from './phase.ts';
+import { dutyOf, FIRST_PHASE, nextPhase } from './phase.ts';
+import type { HandOver, Phase, ReplicaEvent } from './phase.ts';
 import { waitsFor, type Readiness, type Wait } from './readiness.ts';
 import { Search } from './leader-search.ts';
 
@@ -31,11 +33,6 @@ const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
 /** The interval while its node is an idle follower. The leader knows from Raft that it is alive. */
 const IDLE_OFFER_MS = 2_000;
-/**
- * A replica waits for a successor if it had other members this shortly before it began to leave:
- * the same signal may have ended them, while this one finished its effects.
- */
-const LEFT_TOGETHER_MS = 5_000;
 /**
  * A replica that is not ready, and got no data, gives up on its cluster after this long without a
  * response from the leader.
@@ -313,36 +310,58 @@ export class Replica {
   }
 
   #advance(nowMs: number): void {
-    const own = this.#slot.raft?.autopilot;
-    const placement = own?.place(this.#offer());
-    if (placement === undefined) {
-      const leader = this.#slot.status()?.leaderAddress;
-      if (leader !== undefined) this.#search.leader = leader;
-      this.#search.offer([...this.#memberAddresses(), ...(leader === undefined ? [] : [leader])]);
-    } else {
-      const replicas = (own?.replicas() ?? []).map(({ address }) => address);
-      this.#search.scan(replicas, this.#phase.handOver !== undefined);
-      const { handOver } = this.#phase;
-      const isAlone = handOver !== undefined && this.#isAlone(handOver.sinceMs);
-      this.#closing?.lead(this.#offer(), own?.replicas() ?? [], isAlone);
-      this.#placed(placement, this.clusterId);
-    }
+    const placement = this.#slot.raft?.autopilot?.place(this.#offer());
+    if (placement === undefined) this.#offerToLeader();
+    else this.#lead(placement);
     const survey = this.#cluster.isSurveying ? this.#cluster.survey() : undefined;
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
-    this.#leaderlessSinceMs = hasLeader ? undefined : (this.#leaderlessSinceMs ?? nowMs);
+    const sinceMs = this.#leaderlessSinceMs ?? nowMs;
+    this.#leaderlessSinceMs = hasLeader ? undefined : sinceMs;
     this.#initiative.tick(hasLeader);
     const wait = hasLeader ? undefined : (survey ?? this.#actWithoutLeader());
-    const phase = this.#phase;
-    if (wait !== undefined && phase.type === 'ready')
-      this.#notices.lacksLeader(waitsFor(wait), nowMs - (this.#leaderlessSinceMs ?? nowMs));
-    if (phase.type === 'leaving' && !hasLeader)
-      void this.#closing?.lookForFinal(nowMs - this.#leaderlessSinceMs!);
-    if (phase.type === 'leaving') this.#endIfDue(phase.handOver);
-    // The next cluster may begin, so this one must serve no reads to a program that drains.
-    else if (this.#closing?.isOver === true) void this.#slot.close(false).catch(() => undefined);
-    else if (phase.type === 'waiting') this.#wait(wait);
-    else if (phase.type === 'ready' && !this.#cluster.isSurveying)
-      this.#slot.remember(this.clusterId);
+    if (!hasLeader) this.#lacksLeader(wait, nowMs - sinceMs);
+    this.#doDuty(wait);
+  }
+
+  #offerToLeader(): void {
+    const leader = this.#slot.status()?.leaderAddress;
+    if (leader !== undefined) this.#search.leader = leader;
+    this.#search.offer([...this.#memberAddresses(), ...(leader === undefined ? [] : [leader])]);
+  }
+
+  #lead(placement: Placement): void {
+    const { handOver } = this.#phase;
+    const replicas = this.#slot.raft?.autopilot?.replicas() ?? [];
+    const addresses = replicas.map(({ address }) => address);
+    this.#search.scan(addresses, handOver !== undefined);
+    const isAlone = handOver !== undefined && this.#isAlone(handOver.sinceMs);
+    this.#closing?.lead(this.#offer(), replicas, isAlone);
+    this.#placed(placement, this.clusterId);
+  }
+
+  #lacksLeader(wait: Wait | undefined, forMs: number): void {
+    const { type } = this.#phase;
+    if (type === 'ready' && wait !== undefined) this.#notices.lacksLeader(waitsFor(wait), forMs);
+    if (type === 'leaving') void this.#closing?.lookForFinal(forMs);
+  }
+
+  #doDuty(wait: Wait | undefined): void {
+    const isOver = this.#closing?.isOver === true;
+    const duty = dutyOf(this.#phase, { isOver, isSurveying: this.#cluster.isSurveying });
+    switch (duty.type) {
+      case 'leave':
+        return this.#endIfDue(duty.handOver);
+      case 'closeNode':
+        return void this.#slot.close(false).catch(() => undefined);
+      case 'wait':
+        return this.#wait(wait);
+      case 'rememberCluster':
+        return void this.#slot.remember(this.clusterId);
+      case 'none':
+        return undefined;
+      default:
+        return unreachable(duty);
+    }
   }
 
   #responded(response: OfferResponse): boolean {
@@ -438,21 +457,18 @@ export class Replica {
   }
 
   #endIfDue(handOver: HandOver): void {
-    const { sinceMs, forMs } = handOver;
-    const passedMs = this.#host.environment.now() - sinceMs;
-    const [{ hasData }, closing] = [this.#cluster, this.#closing];
-    if (closing?.isOver === true) return this.#end(undefined);
-    const noticeMs = this.#search.leader ? STOP_STEP_MS.leaveNotice : 0;
-    const withDataMs = closing?.limitMs(handOver, closing.step) ?? forMs;
-    const limitMs = hasData ? withDataMs : Math.min(forMs, noticeMs);
-    const wasAlone = closing === undefined && this.#hadOthersAtMs < sinceMs - LEFT_TOGETHER_MS;
-    if (passedMs < limitMs && !this.#hasFixedLeader && !(wasAlone && this.#isAlone(sinceMs))) {
-      if (hasData && closing === undefined) this.#notices.handsOver(forMs);
-      return;
-    }
-    if (hasData && closing?.step === 'sealed') this.#notices.finalBackupFailed();
-    else if (hasData && passedMs >= forMs) this.#notices.handOverFailed(forMs);
-    this.#end(undefined);
+    const { type, notice } = leaveDecision({
+      nowMs: this.#host.environment.now(),
+      handOver,
+      hasData: this.#cluster.hasData,
+      knowsLeader: Boolean(this.#search.leader),
+      hasFixedLeader: this.#hasFixedLeader,
+      isAlone: this.#isAlone(handOver.sinceMs),
+      hadOthersAtMs: this.#hadOthersAtMs,
+      closing: this.#closing?.view(handOver),
+    });
+    if (notice !== undefined) this.#notices[notice](handOver.forMs);
+    if (type === 'end') this.#end(undefined);
   }
 
   /** @param edit a last change of the store */

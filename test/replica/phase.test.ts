@@ -1,7 +1,13 @@
 /** Every phase of a replica against every event. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FIRST_PHASE, nextPhase, type Phase, type ReplicaEvent } from '../../src/replica/phase.ts';
+import {
+  dutyOf,
+  FIRST_PHASE,
+  nextPhase,
+  type Phase,
+  type ReplicaEvent,
+} from '../../src/replica/phase.ts';
 import { waitsFor, type Readiness, type Wait } from '../../src/replica/readiness.ts';
 
 const SEARCHING: Readiness = { type: 'searching' };
@@ -85,6 +91,30 @@ test('[REPLICA-120] each event leads from each phase to the expected one', () =>
     return [name, EVENTS.map((event) => shown(nextPhase(phase, event)))];
   });
   assert.deepEqual(Object.fromEntries(found), EXPECTED);
+});
+
+/** The duty while the cluster runs, while the replica surveys, and after the final backup. */
+const DUTIES: Record<keyof typeof PHASES, readonly string[]> = {
+  waiting: ['wait', 'wait', 'closeNode'],
+  ready: ['rememberCluster', 'none', 'closeNode'],
+  'draining, never ready': ['none', 'none', 'closeNode'],
+  draining: ['none', 'none', 'closeNode'],
+  'leaving, never ready': ['leave', 'leave', 'leave'],
+  leaving: ['leave', 'leave', 'leave'],
+  'ended, never ready': ['none', 'none', 'closeNode'],
+  ended: ['none', 'none', 'closeNode'],
+};
+
+test('each phase has the expected duty', () => {
+  const clusters = [
+    { isOver: false, isSurveying: false },
+    { isOver: false, isSurveying: true },
+    { isOver: true, isSurveying: false },
+  ];
+  const found = Object.entries(PHASES).map(([name, phase]) => {
+    return [name, clusters.map((cluster) => dutyOf(phase, cluster).type)];
+  });
+  assert.deepEqual(Object.fromEntries(found), DUTIES);
 });
 
 test('[REPLICA-120] each wait has a sentence of its own, and only readiness has none', () => {
