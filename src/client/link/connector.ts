@@ -1,16 +1,18 @@
 import {
   backoffMs,
   fieldsOf,
-  jitteredBackoffMs,
+  unreachable,
   type Backoff,
   type ErrorFields,
 } from '../../base/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import { FIRST_DIAL, nextDial, stepAfterFailure, type Dial, type DialEvent } from './dial.ts';
 import type { Endpoints } from './endpoints.ts';
 import { LeaderLookup } from './leader-lookup.ts';
 import type { OpenEndpoint, RejectionCode } from './link.ts';
+import { Rounds } from './rounds.ts';
 
 export interface ConnectorOptions {
   readonly endpoints: Endpoints;
@@ -61,7 +63,6 @@ interface Rejection {
  * the connect timeout. Reconnecting sooner would only add to a busy node's load.
  */
 export const MAX_TIMEOUT_FACTOR = 8;
-const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
 /**
  * Minimum lifetime of a successful main connection. One that closes sooner counts as a failed
  * attempt, so the reconnect backoff keeps growing.
@@ -71,8 +72,6 @@ const MIN_UPTIME_MS = 100;
 const LEADER_RETRY_MS = 2_000;
 /** The same behind a load balancer, where each attempt may cost a timeout. */
 const HIDDEN_LEADER_RETRY_MS = 30_000;
-/** How often in a round a load balancer is dialed again because it has chosen a spare. */
-const MAX_SPARES = 16;
 /** Maximum number of leader redirects that the client follows within `LEADER_RETRY_MS`. */
 const MAX_LEADERS_TRIED = 8;
 /**
@@ -85,12 +84,6 @@ const UNBOUND_LEADERLESS_MS = 500;
 /** The shortest pause after a search that has found no other node. */
 const SEARCH_AGAIN_MS = 500;
 
-/** The search for another node than that of the main connection. */
-type Search =
-  | { readonly type: 'idle'; readonly failures: number; readonly notBeforeMs: number }
-  | { readonly type: 'dialing'; readonly failures: number; readonly left: readonly string[] };
-const NO_SEARCH: Search = { type: 'idle', failures: 0, notBeforeMs: -Infinity };
-
 /**
  * Keeps one main connection: to the leader if it can be reached, otherwise to any endpoint. It
  * tries the endpoints one after another, and backs off after each unsuccessful round.
@@ -98,22 +91,13 @@ const NO_SEARCH: Search = { type: 'idle', failures: 0, notBeforeMs: -Infinity };
 export class Connector {
   readonly #options: ConnectorOptions;
   readonly #lookup: LeaderLookup;
+  readonly #rounds: Rounds;
   readonly #all = new Set<Connection>();
   readonly #rejections = new Map<string, Rejection>();
   readonly #avoidUntil = new Map<string, number>();
   #main: Connection | undefined = undefined;
   #mainSince = 0;
-  #candidate: Connection | undefined = undefined;
-  /**
-   * The endpoints not yet tried in the current round (one pass over all endpoints); undefined
-   * between rounds. A connection resets the round only if it lasts `MIN_UPTIME_MS`. Otherwise the
-   * client would reconnect without backoff to a node that accepts and then closes.
-   */
-  #round: string[] | undefined = undefined;
-  #failedRounds = 0;
-  #sparesMet = 0;
-  #search: Search = NO_SEARCH;
-  #cancelBackoff: (() => void) | undefined = undefined;
+  #dial: Dial<Connection> = FIRST_DIAL;
   #leader = '';
   /** The highest level that any connection has reported. */
   level = 0;
@@ -124,10 +108,10 @@ export class Connector {
   #leadersTriedAt: number[] = [];
   #cancelLeaderRetry: (() => void) | undefined = undefined;
   #cancelLeaderWatch: (() => void) | undefined = undefined;
-  #closed = false;
 
   constructor(options: ConnectorOptions) {
     this.#options = options;
+    this.#rounds = new Rounds(options.environment, options.redial);
     const named = (address: string): void => {
       if (this.#main?.isSilent === true) this.leaderAt(address);
     };
@@ -153,7 +137,7 @@ export class Connector {
    */
   leaderAt(address: string): void {
     this.#leader = address;
-    if (!this.#options.followLeader || address === '' || this.#closed) return;
+    if (!this.#options.followLeader || address === '' || this.#isClosed) return;
     if (this.#main?.address === address || this.#candidate?.address === address) return;
     if (this.#isAvoided(address)) {
       this.#retryLeaderLater();
@@ -161,7 +145,7 @@ export class Connector {
     }
     const known = [...this.#all].find((one) => one.isOpen && one.address === address);
     if (known !== undefined) this.#adopt(known);
-    else if (this.#main === undefined) this.#round?.unshift(address);
+    else if (this.#main === undefined) this.#rounds.prefer(address);
     else if (this.#mayTryLeader()) this.#connectTo(address);
     else this.#retryLeaderLater();
   }
@@ -208,7 +192,7 @@ export class Connector {
     this.#cancelLeaderWatch?.();
     this.#cancelLeaderWatch = undefined;
     const { environment } = this.#options;
-    if (!isLeaderless || this.#closed || !this.#mayMove) return;
+    if (!isLeaderless || this.#isClosed || !this.#mayMove) return;
     const forMs = environment.now() - this.#leaderlessSince;
     const againMs = Math.min(LEADERLESS_MS, SEARCH_AGAIN_MS + forMs / 10);
     const boundMs = forMs < LEADERLESS_MS ? LEADERLESS_MS - forMs : againMs;
@@ -230,20 +214,33 @@ export class Connector {
       // A leaderless node may have been removed long ago, and know no current member.
       void endpoints.rediscover();
     }
-    if (this.#search.type === 'idle' && environment.now() < this.#search.notBeforeMs) return;
+    const { failures, notBeforeMs } = this.#dial.searches;
+    if (environment.now() < notBeforeMs) return;
     const isWide = isLost || this.#isUnbound;
-    this.#searchAt(endpoints.alternativesTo(connection.address, this.#search.failures, isWide));
+    this.#searchAt(endpoints.alternativesTo(connection.address, failures, isWide));
   }
 
   #searchAt([address, ...left]: readonly string[]): void {
-    const { failures } = this.#search;
     if (address === undefined) {
       const notBeforeMs = this.#options.environment.now() + SEARCH_AGAIN_MS;
-      this.#search = { type: 'idle', failures: failures + 1, notBeforeMs };
+      this.#on({ type: 'searchFailed', notBeforeMs });
       return;
     }
-    this.#search = { type: 'dialing', failures, left };
-    this.#connectTo(address);
+    const candidate = this.#newConnection(address);
+    this.#on({ type: 'search', candidate, left });
+    candidate.connect();
+  }
+
+  #on(event: DialEvent<Connection>): void {
+    this.#dial = nextDial(this.#dial, event);
+  }
+
+  get #candidate(): Connection | undefined {
+    return this.#dial.phase.candidate;
+  }
+
+  get #isClosed(): boolean {
+    return this.#dial.phase.type === 'closed';
   }
 
   /** False for an embedded node's registry, whose only endpoint is always that node. */
@@ -296,8 +293,8 @@ export class Connector {
   }
 
   close(): void {
-    this.#closed = true;
-    this.#cancelBackoff?.();
+    this.#on({ type: 'close' });
+    this.#rounds.close();
     this.#cancelLeaderRetry?.();
     this.#cancelLeaderWatch?.();
     this.#lookup.close();
@@ -306,9 +303,8 @@ export class Connector {
   }
 
   #connectNext(): void {
-    if (this.#closed || this.#candidate !== undefined || this.#cancelBackoff !== undefined) return;
-    this.#round ??= this.#newRound();
-    const address = this.#round.shift();
+    if (this.#dial.phase.type !== 'idle' || this.#rounds.isBackingOff) return;
+    const address = this.#rounds.nextAddress(() => this.#newRound());
     if (address !== undefined) this.#connectTo(address);
     else this.#roundFailed();
   }
@@ -316,7 +312,7 @@ export class Connector {
   #newRound(): string[] {
     const { endpoints, followLeader } = this.#options;
     const { shuffled, all } = endpoints;
-    const round = [...shuffled, ...endpoints.fallbacks(this.#failedRounds)];
+    const round = [...shuffled, ...endpoints.fallbacks(this.#rounds.failures)];
     for (const address of this.#rejections.keys()) {
       if (!all.includes(address)) this.#rejections.delete(address);
     }
@@ -340,24 +336,24 @@ export class Connector {
   }
 
   #roundFailed(): void {
-    this.#round = undefined;
-    this.#sparesMet = 0;
+    this.#on({ type: 'roundFailed' });
     this.#markClusterLost(true);
-    const { endpoints, environment, events, redial = RETRY_BACKOFF } = this.#options;
-    void endpoints.rediscover();
-    const delayMs = jitteredBackoffMs(redial, this.#failedRounds++, environment.random());
-    this.#cancelBackoff = environment.setTimer(delayMs, () => {
-      this.#cancelBackoff = undefined;
-      this.#connectNext();
-    });
-    events.unreachable();
+    void this.#options.endpoints.rediscover();
+    this.#rounds.backOff(() => this.#connectNext());
+    this.#options.events.unreachable();
   }
 
   #connectTo(address: string): void {
+    const candidate = this.#newConnection(address);
+    this.#on({ type: 'dial', candidate });
+    candidate.connect();
+  }
+
+  #newConnection(address: string): Connection {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
     // The handshake timeout grows only once all addresses have failed. Otherwise a hanging attempt
     // would block later attempts for too long.
-    const rounds = this.#main === undefined ? this.#failedRounds : this.#search.failures;
+    const rounds = this.#main === undefined ? this.#rounds.failures : this.#dial.searches.failures;
     const firstMs = Math.max(connectTimeoutMs, 2 * (this.#main?.handshakeMs ?? 0));
     const timeouts = { firstMs, maxMs: MAX_TIMEOUT_FACTOR * connectTimeoutMs };
     const connection = new Connection({
@@ -369,9 +365,8 @@ export class Connector {
       silenceMs,
       events: this.#connectionEvents,
     });
-    this.#candidate = connection;
     this.#all.add(connection);
-    connection.connect();
+    return connection;
   }
 
   readonly #connectionEvents: ConnectionEvents = {
@@ -380,7 +375,6 @@ export class Connector {
       // `#moveTo` ends all sessions, and one of their abort listeners may have closed the client.
       if (!connection.isOpen) return;
       if (this.#isSameNode(connection)) return connection.close('it leads to the same node');
-      if (this.#candidate === connection) this.#candidate = undefined;
       this.#rejections.delete(connection.address);
       this.#adopt(connection);
     },
@@ -401,9 +395,8 @@ export class Connector {
   /** Whether a search has reached the node that it wants to leave, under any address. */
   #isSameNode({ nodeId, clusterId }: Connection): boolean {
     const main = this.#main;
-    return (
-      this.#search.type === 'dialing' && main?.nodeId === nodeId && main.clusterId === clusterId
-    );
+    const isSearching = this.#dial.phase.type === 'searching';
+    return isSearching && main?.nodeId === nodeId && main.clusterId === clusterId;
   }
 
   /**
@@ -412,7 +405,7 @@ export class Connector {
    */
   #moveTo(restored: Connection): void {
     this.#main = undefined;
-    this.#candidate = restored;
+    this.#on({ type: 'dial', candidate: restored });
     this.#leader = '';
     this.#leaderlessSince = Infinity;
     this.#lookup.close();
@@ -434,8 +427,7 @@ export class Connector {
   #adopt(connection: Connection): void {
     const before = this.#main;
     this.#main = connection;
-    this.#sparesMet = 0;
-    this.#search = NO_SEARCH;
+    this.#on({ type: 'adopted', main: connection });
     this.#mainSince = this.#options.environment.now();
     connection.revive();
     this.#options.events.ready(connection);
@@ -445,18 +437,47 @@ export class Connector {
 
   #lost(connection: Connection, rejection: Rejection): void {
     this.#all.delete(connection);
-    const wasMain = this.#main === connection;
-    if (!wasMain && this.#candidate !== connection) return;
-    const { environment, endpoints } = this.#options;
-    if (wasMain) this.#main = undefined;
-    // A search may be waiting for a frozen node, which must not hold the next round up.
-    if (!wasMain || this.#search.type === 'dialing') this.#candidate = undefined;
-    if (wasMain) this.#search = NO_SEARCH;
-    if (wasMain && environment.now() - this.#mainSince >= MIN_UPTIME_MS) {
-      const wasQuick = connection.handshakeMs < this.#options.connectTimeoutMs;
-      this.#round = connection.isSilent && wasQuick ? endpoints.roundAfterSilence : undefined;
-      this.#failedRounds = 0;
+    if (this.#main === connection) this.#mainLost(connection, rejection);
+    else if (this.#candidate === connection) this.#candidateFailed(connection, rejection);
+  }
+
+  #mainLost(connection: Connection, rejection: Rejection): void {
+    const { environment, endpoints, connectTimeoutMs } = this.#options;
+    this.#main = undefined;
+    this.#on({ type: 'mainLost' });
+    if (environment.now() - this.#mainSince >= MIN_UPTIME_MS) {
+      const wasQuick = connection.handshakeMs < connectTimeoutMs;
+      this.#rounds.reset(connection.isSilent && wasQuick ? endpoints.roundAfterSilence : undefined);
     }
+    this.#recordLoss(connection, rejection);
+    this.#connectNext();
+  }
+
+  #candidateFailed(connection: Connection, rejection: Rejection): void {
+    this.#recordLoss(connection, rejection);
+    const { mayBeBalancer } = this.#options.endpoints;
+    // A spare cannot check a login, and names the leader instead.
+    const isDeadEnd = mayBeBalancer && this.#isAvoided(connection.leader) && !rejection.code;
+    const step = stepAfterFailure(this.#dial, { hasMain: this.#main !== undefined, isDeadEnd });
+    switch (step.type) {
+      case 'redial':
+        this.#on({ type: 'spareMet' });
+        return this.#connectTo(connection.address);
+      case 'continueRound':
+        this.#on({ type: 'failed' });
+        return this.#connectNext();
+      case 'continueSearch':
+        return this.#searchAt(step.left);
+      case 'keepMain':
+        return this.#on({ type: 'failed' });
+      default:
+        return unreachable(step);
+    }
+  }
+
+  /** Keeps the reason for error messages, and avoids a lost leader for a while. */
+  #recordLoss(connection: Connection, rejection: Rejection): void {
+    const { environment, endpoints } = this.#options;
     const isLeader = connection.address === this.#leader;
     const isKnown = endpoints.all.includes(connection.address);
     if (isKnown || (isLeader && rejection.code === 'not-logged-in')) {
@@ -469,11 +490,5 @@ export class Connector {
       const forMs = endpoints.mayBeBalancer ? HIDDEN_LEADER_RETRY_MS : LEADER_RETRY_MS;
       this.#avoidUntil.set(connection.address, environment.now() + forMs);
     }
-    // A spare cannot check a login, and names the leader instead.
-    const isDeadEnd = !wasMain && endpoints.mayBeBalancer && this.#isAvoided(connection.leader);
-    if (isDeadEnd && !rejection.code && !this.#closed && this.#sparesMet++ < MAX_SPARES)
-      return this.#connectTo(connection.address);
-    if (this.#main === undefined) this.#connectNext();
-    else if (this.#search.type === 'dialing') this.#searchAt(this.#search.left);
   }
 }
