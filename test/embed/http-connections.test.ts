@@ -108,7 +108,8 @@ test('[HTTP-6] a connection without a TLS handshake does not outlive its node', 
     .on('error', () => undefined)
     .resume();
   await once(socket, 'connect');
-  const closed = once(socket, 'close');
+  // Without `close`, the deadline of the handshake would end the connection after 10 s.
+  const closed = once(socket, 'close', { signal: AbortSignal.timeout(5_000) });
   port.close();
   await closed;
 });
