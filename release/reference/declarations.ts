@@ -72,15 +72,7 @@ export class DeclarationReader {
   }
 
   #symbolsOf(path: string): Symbol[] {
-    const file = this.#project.program.getSourceFile(path);
-    const module = file && this.#checker.getSymbolAtLocation(file);
-    if (module === undefined) throw new Error(`${path} is no module: is the tree built?`);
-    return this.#checker.getExportsOfModule(module).map((symbol) => this.#target(symbol));
-  }
-
-  #target(symbol: Symbol): Symbol {
-    const isAlias = (symbol.flags & SymbolFlags.Alias) !== 0;
-    return isAlias ? this.#checker.getAliasedSymbol(symbol) : symbol;
+    return [...exportedSymbols(this.#project, path).values()];
   }
 
   #declared(symbol: Symbol): Declared {
@@ -123,7 +115,7 @@ export class DeclarationReader {
     const found = new Map<number, Symbol>();
     for (const symbol of this.#checker.getSymbolAtLocation(names)) {
       if (symbol === undefined) continue;
-      const target = this.#target(symbol);
+      const target = targetOf(this.#checker, symbol);
       if (isTopLevel(target)) found.set(target.id, target);
     }
     return [...found.values()];
@@ -189,6 +181,20 @@ export class DeclarationReader {
     if (type === undefined || isIndexedAccessTypeNode(node)) return [];
     return this.#checker.getPropertiesOfType(type).flatMap(nodesOf);
   }
+}
+
+/** What a module exports, by the names under which programs import it. */
+export function exportedSymbols({ program, checker }: Project, path: string): Map<string, Symbol> {
+  const file = program.getSourceFile(path);
+  const module = file && checker.getSymbolAtLocation(file);
+  if (module === undefined) throw new Error(`${path} is no module: is the tree built?`);
+  const symbols = checker.getExportsOfModule(module);
+  return new Map(symbols.map((symbol) => [symbol.name, targetOf(checker, symbol)]));
+}
+
+function targetOf(checker: Checker, symbol: Symbol): Symbol {
+  const isAlias = (symbol.flags & SymbolFlags.Alias) !== 0;
+  return isAlias ? checker.getAliasedSymbol(symbol) : symbol;
 }
 
 function nodesOf(symbol: Symbol): Node[] {

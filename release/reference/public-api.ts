@@ -1,12 +1,20 @@
 /**
  * Reads the public API from the declarations that the package ships. TypeScript 7 offers its
- * compiler only under `typescript/unstable`; only this file and `declarations.ts` use it.
+ * compiler only under `typescript/unstable`; only this file, `declarations.ts` and `members.ts`
+ * use it.
  */
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { API } from 'typescript/unstable/sync';
+import { API, type Project } from 'typescript/unstable/sync';
 import { PACKAGE_ENTRIES } from '../../src/system/package-entries.ts';
-import { commentText, DeclarationReader, sourceOf, type Declared } from './declarations.ts';
+import {
+  commentText,
+  DeclarationReader,
+  exportedSymbols,
+  sourceOf,
+  type Declared,
+} from './declarations.ts';
+import { MemberReader } from './members.ts';
 
 export interface Entry {
   /** What programs import, such as `holdfast/client`. */
@@ -21,25 +29,57 @@ interface Manifest {
   readonly exports: Readonly<Record<string, string | { readonly types: string }>>;
 }
 
+interface EntryFile {
+  readonly specifier: string;
+  /** The absolute path of its declarations. */
+  readonly types: string;
+}
+
 /** The entries of `package.json` that have types, in its order. Needs a build. */
 export function readPublicApi(): Entry[] {
+  return withProject((project, files) => {
+    const paths = files.map(({ types }) => types);
+    const reader = new DeclarationReader(project, paths);
+    return files.map(({ specifier, types }) => ({
+      specifier,
+      comment: openingComment(types),
+      exports: reader.exportsOf(types),
+    }));
+  });
+}
+
+/** Each export after its entry, as in `holdfast/client connect`, and the members of them all. */
+export function readPublicNames(): { exports: string[]; members: string[] } {
+  return withProject((project, files) => {
+    const all = files.flatMap(({ specifier, types }) =>
+      Array.from(exportedSymbols(project, types), ([name, symbol]) => ({
+        specifier,
+        name,
+        symbol,
+      })),
+    );
+    const symbols = [...new Set(all.map(({ symbol }) => symbol))];
+    const reader = new MemberReader(project.checker, symbols);
+    return {
+      exports: all.map(({ specifier, name }) => `${specifier} ${name}`),
+      members: symbols.flatMap((symbol) => reader.membersOf(symbol)),
+    };
+  });
+}
+
+function withProject<T>(read: (project: Project, files: readonly EntryFile[]) => T): T {
   const manifest: Manifest = JSON.parse(readFileSync('package.json', 'utf8'));
-  const places = Object.entries(manifest.exports).flatMap(([path, target]) =>
+  const files = Object.entries(manifest.exports).flatMap(([path, target]) =>
     typeof target === 'string'
       ? []
-      : { specifier: manifest.name + path.slice(1), types: unbundled(target.types) },
+      : { specifier: manifest.name + path.slice(1), types: resolve(unbundled(target.types)) },
   );
   const api = new API({ cwd: resolve('.') });
   try {
-    const openFiles = places.map(({ types }) => resolve(types));
+    const openFiles = files.map(({ types }) => types);
     const [project] = api.updateSnapshot({ openFiles }).getProjects();
     if (project === undefined) throw new Error('TypeScript opened no project');
-    const reader = new DeclarationReader(project, openFiles);
-    return places.map(({ specifier, types }) => ({
-      specifier,
-      comment: openingComment(types),
-      exports: reader.exportsOf(resolve(types)),
-    }));
+    return read(project, files);
   } finally {
     api.close();
   }
