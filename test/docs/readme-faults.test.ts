@@ -11,7 +11,10 @@ test("the README's count goes on after one of three nodes is killed", async () =
   const steps = [
     'touch printed; exec > >(tee printed)',
     listing('replica.mjs'),
-    'until [ $(wc -l < printed) -eq 3 ]; do sleep 0.2; done',
+    'until [ $(wc -l < printed) -eq 3 ]; do',
+    '  for job in 1 2 3; do kill -0 %$job; done', // Fails at once if a node has ended.
+    '  sleep 0.2',
+    'done',
     listing('kill -9'),
   ];
   const script = steps
