@@ -28,6 +28,7 @@ if (shutdown === true) {
   const server = createServer((_request, response) => response.end()).listen(0, '127.0.0.1');
   node.onShutdown(() => server.close(() => console.log('closed')));
   node.onShutdown(DRAINS[drain]);
+  node.afterShutdown(() => console.log('cleaned up'));
 }
 node.jobs.queue('slow').work(async () => {
   console.log('working');

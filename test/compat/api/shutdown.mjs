@@ -40,6 +40,7 @@ async function fixedPeers() {
     await until('the job', () => service.has('working'));
     equal(await service.end('SIGTERM'), 0);
     deepEqual(['drained', 'closed', 'worked'].map(service.has), [true, true, true]);
+    ok(service.has('cleaned up'));
   });
   await check('other signals, a drain that is cut off, and process.exitCode', async () => {
     const shutdown = { signals: ['SIGHUP'], drainTimeout: '100ms' };

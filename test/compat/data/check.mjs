@@ -21,7 +21,9 @@ import { checkFromEtcd } from './from-etcd.mjs';
 import { checkJobs, checkJobsBackup } from './jobs.mjs';
 import { readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
+import { checkRecovered } from './recovered.mjs';
 import { checkReplicas } from './replicas.mjs';
+import { checkFinalBackup, checkService } from './services.mjs';
 import { checkShared, checkSharedBackup } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
 import { checkSkipped } from './skipped.mjs';
@@ -193,6 +195,14 @@ if (expected.restored !== undefined) await check('a restored cluster', checkRest
 await check('the backup', checkBackup);
 if (expected.replicas !== undefined) {
   await check('replicas', () => checkReplicas(directory, expected.replicas));
+}
+await checkEach('services', checkService);
+if (expected.services !== undefined) {
+  const stopped = expected.services['service-stopped'];
+  await check('the final backup', () => checkFinalBackup(directory, stopped));
+}
+if (expected.recovered !== undefined) {
+  await check('a recovered cluster', () => checkRecovered(directory, expected.recovered));
 }
 await check('the history and the replay file', checkRun);
 finish();

@@ -5,6 +5,7 @@ import { restoreBackup, saveBackup } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { deepEqual, equal, ok, refused, until } from '../checks.mjs';
 import { JOBS, peersOf, placeOf, stopTogether, WITHOUT_SNAPSHOT, withNodes } from './clusters.mjs';
+import { withoutPaths } from './stacks.mjs';
 
 /** Takes no snapshot, so all commands are read from its log. */
 const FROM_LOG = 'jobs-log';
@@ -47,8 +48,8 @@ async function fillIdle(node, name) {
   const worker = await connectWorker(node, name, 'stopped');
   const mails = worker.jobs.queue('mails');
   mails.work((to) => {
-    if (to === 'dead') throw new PermanentError('no address');
-    if (to === 'failed') throw new Error('try again');
+    if (to === 'dead') throw withoutPaths(new PermanentError('no address'));
+    if (to === 'failed') throw withoutPaths(new Error('try again'));
   }, KEPT);
   worker.jobs.cron('retired', { ...FAR_RULE, ...KEPT, attempts: 1 }, () => Promise.reject('no'));
   for (const to of ['done', 'dead', 'failed']) await mails.add(to);

@@ -1,4 +1,6 @@
 /** A cluster that works until it is killed; tells each write once it is acknowledged. */
+// oxlint-disable-next-line import/no-unassigned-import -- `holdfast` reads the name at its import
+import './host-name.mjs';
 import { compare, connect, op } from 'holdfast';
 import { startCluster } from './clusters.mjs';
 import { fill } from './fill.mjs';

@@ -3,6 +3,8 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+// oxlint-disable-next-line import/no-unassigned-import -- `holdfast` reads the name at its import
+import './host-name.mjs';
 import { inspectBackup, restoreBackup, saveBackup } from 'holdfast';
 import { simulate } from 'holdfast/jepsen-lite';
 import { takeTurn } from '../addresses.mjs';
@@ -32,7 +34,9 @@ import { makeFromEtcd } from './from-etcd.mjs';
 import { makeJobs } from './jobs.mjs';
 import { fillMachines, readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
+import { makeRecovered } from './recovered.mjs';
 import { makeReplicas } from './replicas.mjs';
+import { makeServices } from './services.mjs';
 import { makeShared } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
 import { makeSkipped } from './skipped.mjs';
@@ -141,6 +145,8 @@ for (const [part, clusters, make] of [
   }
 }
 await check('replicas', async () => (expected.replicas = await makeReplicas(directory)));
+await check('services', async () => (expected.services = await makeServices(directory)));
+await check('a recovery', async () => (expected.recovered = await makeRecovered(directory)));
 await check('a history and a replay file', makeRun);
 if (!hasFailed()) {
   expected.writtenAt = Date.now();

@@ -1,6 +1,4 @@
 /** The stores of four replicas: three voters and a standby. They start again at other addresses. */
-import { syncBuiltinESMExports } from 'node:module';
-import os from 'node:os';
 import { Holdfast } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
 import { deepEqual, equal, ok, until } from '../checks.mjs';
@@ -37,9 +35,6 @@ async function read(nodes) {
 }
 
 export function makeReplicas(directory) {
-  // The id of a replica begins with the name of its host, which does not belong in stored data.
-  os.hostname = () => 'replica';
-  syncBuiltinESMExports();
   return withReplicas(directory, true, async (nodes) => {
     const [{ registry }] = nodes;
     await registry.put('in the snapshot', 'yes');

@@ -39,3 +39,4 @@ const test: kit.RegistryTest<{ count: number }> = {
 const choice: kit.SimulateChoice = { seeds: 1, clocks: 'bad', faults };
 const options: kit.SimulateRegistryOptions<{ count: number }> = { ...test, ...choice };
 is<readonly string[] | undefined>((await kit.simulate(options)).warnings);
+is<kit.TestSteps<Parameters<typeof test.workload>[0], { count: number }>>(test);

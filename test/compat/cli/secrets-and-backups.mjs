@@ -1,0 +1,57 @@
+/** A replica with a secret and automatic backups, the commands for both, and their simulations. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { check, equal, finish, match, until } from '../checks.mjs';
+import { SECRET } from '../secrets.mjs';
+import { devAt, directory, endAll, holdfast, jepsenLite, peers, start } from './commands.mjs';
+import { json, recordShapes } from './shapes.mjs';
+
+const OWN = '--secret-file secret.txt';
+const REPLICA = `--discover ${peers.a} --listen ${peers.a} --create true --store memory`;
+const BACKUPS = '--backups backups --backup-interval 1s --ephemeral --manual-recovery';
+
+writeFileSync(join(directory, 'secret.txt'), SECRET);
+mkdirSync(join(directory, 'backups'));
+const node = start('holdfast', `serve ${REPLICA} ${BACKUPS} ${OWN} --hand-over 100ms`);
+
+await check('serve, config and other commands with a secret and backups', async () => {
+  equal(await holdfast(`config --check ${REPLICA} ${BACKUPS} --insecure`), '');
+  await until('the node', () => / serves /.test(node.stdout + node.stderr));
+  await holdfast(`put k v ${OWN}`);
+  json('status with backups', await holdfast(`status --endpoints ${peers.a} ${OWN} -w json`));
+});
+
+await check('page', async () => {
+  const page = start('holdfast', `page --port ${devAt.split(':')[1]} ${OWN}`);
+  await until('the address', () => (page.stdout + page.stderr).includes(devAt));
+  match(await (await fetch(`http://${devAt}/`)).text(), /<html/);
+  page.child.kill('SIGINT');
+  await page.ended;
+});
+
+await check('snapshot list, status and restore with the address of backups', async () => {
+  node.child.kill('SIGTERM');
+  equal((await node.ended).code, 0);
+  const [{ name }] = json('snapshot list', await holdfast('snapshot list backups -w json'));
+  match(name, /-final\.hfb\.gz$/);
+  equal(JSON.parse(await holdfast(`snapshot status backups/${name} -w json`)).keys, 1);
+  const place = `--id r --peers r=${peers.b} --data restored`;
+  equal(JSON.parse(await holdfast(`snapshot restore backups ${place} -w json`)).keys, 1);
+});
+
+await check('jepsen-lite one-machine, replicas --backups, mutants --first-seed', async () => {
+  match(await jepsenLite(0, 'one-machine --seeds 1 --keep-going --log'), /0 violations/);
+  match(await jepsenLite(0, 'replicas --backups --seeds 1'), /0 violations/);
+  await jepsenLite(0, 'mutants --first-seed 2 --list');
+});
+
+await check('the workloads of write paths, and the faults of dialling', async () => {
+  const small = '--extras names,cutOffNodes --seeds 1 --time 1s --nodes 3 --clients 2';
+  for (const workload of ['renewals', 'write-paths', 'machine-paths']) {
+    await jepsenLite(0, `simulate --workload ${workload} ${small}`);
+  }
+});
+
+await endAll();
+recordShapes();
+finish();
