@@ -23,6 +23,9 @@ import type { Store } from './nodes.ts';
 import { slowLoadBy } from './pace.ts';
 import { RELEASES, type Release } from './releases.ts';
 import { DISKS, FIRST_WITH_REPLICAS, upgradeReplicas } from './replicas/run.ts';
+import { LAYOUTS } from './services/deployment.ts';
+import { exchangeFormats } from './services/formats.ts';
+import { FIRST_WITH_SERVICES, upgradeService } from './services/run.ts';
 import { CAUSES } from './stuck/causes.ts';
 import { startStuck, STUCK_RELEASE } from './stuck/run.ts';
 import { upgrade } from './upgrade.ts';
@@ -43,6 +46,7 @@ const { values } = parseArgs({
     access: { type: 'boolean' },
     embedded: { type: 'boolean' },
     replicas: { type: 'boolean' },
+    services: { type: 'boolean' },
     stuck: { type: 'boolean' },
     quick: { type: 'boolean' },
   },
@@ -125,6 +129,19 @@ function replicaRuns(release: Release): readonly Run[] {
   }));
 }
 
+function serviceRuns(release: Release): readonly Run[] {
+  const builds = buildsOf(release);
+  const formats: Run = {
+    title: `formats of ${release.version}`,
+    act: (directory, report) => exchangeFormats({ ...builds, directory }, report),
+  };
+  const deploys = LAYOUTS.map((layout): Run => ({
+    title: `a service of ${release.version} in ${layout}`,
+    act: (directory, report) => upgradeService({ ...builds, layout, isQuick, directory }, report),
+  }));
+  return [formats, ...deploys];
+}
+
 function stuckRuns(release: Release): readonly Run[] {
   if (release.version !== STUCK_RELEASE) return [];
   const builds = buildsOf(release);
@@ -134,7 +151,7 @@ function stuckRuns(release: Release): readonly Run[] {
   }));
 }
 
-const PARTS = ['access', 'embedded', 'machines', 'replicas', 'stuck'] as const;
+const PARTS = ['access', 'embedded', 'machines', 'replicas', 'services', 'stuck'] as const;
 const named = PARTS.filter((name) => values[name]);
 
 /** A part runs if it is named, or if none is and no other option excludes it. */
@@ -160,6 +177,7 @@ async function runInTurn(runs: Iterable<Run>): Promise<void> {
 const rolling = named.length === 0 ? releases.flatMap(rollingRuns) : [];
 const waiting = [
   ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
+  ...part('services', values.store, () => since(FIRST_WITH_SERVICES).flatMap(serviceRuns)),
   ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
   ...part('access', values.store ?? values.to, () => since('0.0.0').map(accessRun)),
   ...part('machines', values.from ?? values.store ?? values.to ?? values.quick, () => [

@@ -10,7 +10,6 @@ import type { Ending } from '../nodes.ts';
 import { freePorts } from '../../support/ports.ts';
 import type { ReplicaSettings } from './settings.ts';
 
-const MAIN = new URL('./replica-main.js', import.meta.url);
 const PATIENCE_MS = 60_000;
 const POLL_MS = 100;
 const LINES_SHOWN = 20;
@@ -29,6 +28,8 @@ export interface Replica {
 export interface FleetOptions extends Pick<ReplicaSettings, 'holdLevel' | 'handOver'> {
   readonly guard: Guard;
   readonly directory: string;
+  /** What each process runs. It gets its `ReplicaSettings` in JSON, and sends its id when ready. */
+  readonly program: { readonly main: URL; readonly variables?: NodeJS.ProcessEnv };
 }
 
 /** `path` is the directory of an earlier replica. Without it the disk is empty. */
@@ -112,8 +113,9 @@ export class Fleet {
   }
 
   #fork(build: Build, settings: ReplicaSettings): Replica {
-    const { guard } = this.#options;
-    const child = fork(MAIN, [JSON.stringify(settings)], { silent: true, detached: true });
+    const { guard, program } = this.#options;
+    const options = { silent: true, detached: true, env: { ...process.env, ...program.variables } };
+    const child = fork(program.main, [JSON.stringify(settings)], options);
     const initial = { id: undefined, output: '', hasEnded: false };
     const replica: Replica = { build, settings, process: child, ...initial };
     guard.begun(child.pid!);

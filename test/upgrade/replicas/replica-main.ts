@@ -9,6 +9,7 @@ import type { HoldfastNode } from '../../../src/index.ts';
 import { handleChores } from '../embedded/chores.ts';
 import { handleJobs, type Release } from '../embedded/jobs.ts';
 import { pause } from '../pace.ts';
+import { exitWithError } from './exit.ts';
 import { machinesOf, optionsOf, type Machines, type ReplicaSettings } from './settings.ts';
 
 const THREAD = new URL('./thread-main.js', import.meta.url);
@@ -55,10 +56,4 @@ async function main(): Promise<void> {
 }
 
 process.once('disconnect', () => process.exit(1));
-main().then(
-  () => process.exit(0),
-  (error: unknown) => {
-    const { code = 'error' } = error as { readonly code?: string };
-    process.stderr.write(`failed with ${code}: ${String(error)}\n`, () => process.exit(1));
-  },
-);
+main().then(() => process.exit(0), exitWithError);

@@ -33,7 +33,8 @@ export async function upgradeReplicas(
   const isEmpty = disks === 'empty disks';
   // A replica that stops before its successor starts would wait for most of `handOver`.
   const handOver = isEmpty ? '20s' : '1s';
-  const fleet = new Fleet({ guard, directory, handOver, holdLevel: !isEmpty });
+  const program = { main: new URL('./replica-main.js', import.meta.url) };
+  const fleet = new Fleet({ guard, directory, program, handOver, holdLevel: !isEmpty });
   const service = new Service(fleet);
   const hasNewLevel = LEVELS.some(({ release }) => gt(release, version));
   const hasQueues = gte(version, FIRST_WITH_QUEUES);

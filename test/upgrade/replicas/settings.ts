@@ -29,14 +29,18 @@ export function machinesOf(release: Release): Machines {
   return { jobs: jobsOf(release), chores: choresOf(release) };
 }
 
+export function discovered({ discoveryFile }: ReplicaSettings): string[] {
+  return JSON.parse(readFileSync(discoveryFile, 'utf8')) as string[];
+}
+
 export function optionsOf(
   release: Release,
   settings: ReplicaSettings,
   machines: Machines,
 ): ReplicaOptions {
-  const { discoveryFile, listen, path, create, holdLevel, handOver } = settings;
+  const { listen, path, create, holdLevel, handOver } = settings;
   return {
-    discover: () => JSON.parse(readFileSync(discoveryFile, 'utf8')) as string[],
+    discover: () => discovered(settings),
     create,
     listen,
     holdLevel,

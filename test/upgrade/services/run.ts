@@ -1,0 +1,87 @@
+/** Takes a service with a secret and backups to the new build and back, under load. */
+import { gt } from 'semver';
+import { Guard } from '../../../jepsen-lite/real/guard.ts';
+import { LEVELS } from '../../../src/base/index.ts';
+import type { Build } from '../builds.ts';
+import type { EmbeddedUpgradeOptions } from '../embedded/run.ts';
+import type { Finding } from '../findings.ts';
+import { runSteps, type NamedStep } from '../named-steps.ts';
+import { Deployment, type Layout } from './deployment.ts';
+
+export const FIRST_WITH_SERVICES = '0.6.0';
+
+export interface ServiceUpgradeOptions extends EmbeddedUpgradeOptions {
+  readonly layout: Layout;
+  readonly isQuick: boolean;
+}
+
+const REPLICAS = 3;
+
+export async function upgradeService(
+  { from, to, version, layout, isQuick, directory }: ServiceUpgradeOptions,
+  report: (finding: Finding) => void,
+): Promise<void> {
+  const guard = Guard.start(directory);
+  const service = new Deployment(layout, directory, guard);
+  const size = layout === 'replicas' ? REPLICAS : 1;
+  const round = layout === 'replicas' ? roundOfReplicas : roundInOneFolder;
+  const hasNewLevel = LEVELS.some(({ release }) => gt(release, version));
+  const steps: NamedStep[] = [
+    [`${from.name} begins`, () => service.start(from, size)],
+    ...round(service, from, to),
+  ];
+  if (!isQuick) {
+    steps.push([`deploy of ${to.name}`, () => service.roll(to, size)], ...round(service, to, from));
+    if (hasNewLevel) steps.push(...atNewLevel(service, from, to));
+  }
+  steps.push(['no call failed, and no write or job was lost or doubled', () => service.check()]);
+  try {
+    await runSteps(
+      steps.map(([what, act]) => [what, () => service.fleet.during(act())]),
+      report,
+    );
+  } finally {
+    await service.fleet.kill();
+    await guard.close();
+  }
+}
+
+/** Begins and ends with one process of the build `own`. */
+function roundInOneFolder(service: Deployment, own: Build, other: Build): NamedStep[] {
+  const joins = (build: Build): NamedStep => [`${build.name} joins`, () => service.start(build)];
+  return [
+    [`${other.name} joins, and takes the store over`, () => service.roll(other, 1)],
+    [`${own.name} joins, and takes it back`, () => service.roll(own, 1)],
+    joins(own),
+    joins(other),
+    [
+      'the holder freezes for longer than a TTL, and is killed',
+      () => service.freezeAndKillHolder(),
+    ],
+    [`only ${other.name} remains`, () => service.stop(own)],
+    ['it stops with a final backup, and the folder is deleted', () => service.stopAll()],
+    [`${own.name} begins from that backup`, () => service.start(own)],
+  ];
+}
+
+/** Begins and ends with replicas of the build `own`. */
+function roundOfReplicas(service: Deployment, own: Build, other: Build): NamedStep[] {
+  return [
+    [`all replicas roll to ${other.name}`, () => service.roll(other, REPLICAS)],
+    [`all roll back to ${own.name}`, () => service.roll(own, REPLICAS)],
+    [`one rolls to ${other.name}`, () => service.roll(other, 1)],
+    ['it leads and saves a backup, and all members hold the same', () => service.lead(other)],
+    ['replicas of both releases stop together, with a final backup', () => service.stopAll()],
+    [`${own.name} begins from that backup`, () => service.start(own, REPLICAS)],
+  ];
+}
+
+function atNewLevel(service: Deployment, older: Build, newer: Build): NamedStep[] {
+  return [
+    ['the level is raised', () => service.raiseLevel()],
+    [`${older.name} no longer joins`, () => service.rejects(older)],
+    ['all stop with a final backup', () => service.stopAll()],
+    [`${older.name} rejects that backup`, () => service.rejects(older)],
+    [`${newer.name} begins from it`, () => service.start(newer)],
+  ];
+}
