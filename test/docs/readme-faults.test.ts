@@ -25,6 +25,8 @@ test("the README's count goes on after one of three nodes is killed", async () =
 
 test("the README's simulations pass, and its planted bug is found", async () => {
   const command = 'node node_modules/holdfast/bin/jepsen-lite.js';
-  const lines = await linesOf(listing('jepsen-lite').replaceAll('npx jepsen-lite', command));
+  const full = listing('jepsen-lite').replaceAll('npx jepsen-lite', command);
+  const quick = full.replace('1..3', '1..1').replace('--only', '--no-shrink --only');
+  const lines = await linesOf(process.env['TEST_QUICK'] === undefined ? full : quick);
   assert.match(lines.join('\n'), /commit-term/);
 });
