@@ -98,6 +98,11 @@ function withBundledPaths(code, id) {
   });
 }
 
+/** TypeScript wraps the argument of `import()` in a call, where bundlers miss its comments. */
+function withIgnoredImports(code) {
+  return code.replace(/__rewriteRelativeImportExtension\((\/\* webpackIgnore[^)]*)\)/g, '$1');
+}
+
 const chunkOf = chunksFor(mapValues(USES, (paths) => paths.map(built)));
 
 const modules = {
@@ -127,7 +132,8 @@ const modules = {
       load: (id) => REPLACED[ownPath(id)] ?? null,
       transform(code, id) {
         if (!isOwn(id)) return `${MODULE_MARK}${packageOf(id) ?? 'node'}\n${code}`;
-        const body = withDirectImports(withBundledPaths(code, id), id).replace(/^#!.*/, '');
+        const rewritten = withIgnoredImports(withBundledPaths(code, id));
+        const body = withDirectImports(rewritten, id).replace(/^#!.*/, '');
         // Only dependencies lose unused code, so that users run what the tests have run. Rollup
         // once took a callback for unused whose caller came through `import()`, and removed it.
         return { code: `${MODULE_MARK}${ownPath(id)}\n${body}`, moduleSideEffects: 'no-treeshake' };
