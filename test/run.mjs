@@ -212,6 +212,8 @@ const LONG = [
   'test/service/one-machine.test.ts',
   'test/service/runbooks.test.ts',
   'test/service/scripts.test.ts',
+  'test/service/store-faults.test.ts',
+  'test/service/store-swaps.test.ts',
 ];
 /**
  * The slowest tests of the test tools themselves: the fault kit and the conformance suite.

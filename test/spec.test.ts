@@ -48,6 +48,7 @@ const AREAS = [
   'CONN',
   'REPLICA',
   'SHARE',
+  'SWAP',
   'SHUTDOWN',
   'JOB',
 ];

@@ -93,7 +93,9 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/server',
     'src/client',
   ],
+  'src/stores': ['src/base', 'src/system', 'src/log-store', 'adapters/sqlite', 'adapters/level'],
   'src/embed': [
+    'src/stores',
     'src/settings',
     'adapters/s3',
     'src/backups',
@@ -123,6 +125,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/embed',
   ],
   'src/cli': [
+    'src/stores',
     'src/settings',
     'src/backups',
     'src',
@@ -133,7 +136,6 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/protocol',
     'src/log-store',
     'adapters/sqlite',
-    'adapters/level',
   ],
   'adapters/sqlite': ['src/base', 'src/raft', 'src/log-store'],
   'adapters/s3': ['src/base', 'src/backups'],

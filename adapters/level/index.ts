@@ -1,7 +1,8 @@
 /// <reference types="node" preserve="true" />
 /** `LevelLogStore`: a log store in a LevelDB directory. Needs the package `classic-level`. */
+import { ClassicLevel } from 'classic-level';
 import { optionNames, checkKnownOptions } from '../../src/base/index.ts';
-import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
+import { BackedLogStore, BlockBackend, setLocation, storePath } from '../../src/log-store/index.ts';
 import { LevelMedium } from './level-medium.ts';
 
 export interface LevelLogStoreOptions {
@@ -24,8 +25,8 @@ const NAMES = optionNames<LevelLogStoreOptions>({ path: true });
 export class LevelLogStore extends BackedLogStore {
   constructor(options: LevelLogStoreOptions) {
     checkKnownOptions('LevelLogStore', options, NAMES);
-    super(
-      new BlockBackend(new LevelMedium({ path: storePath(options.path, 'level'), sync: true })),
-    );
+    const path = storePath(options.path, 'level');
+    super(new BlockBackend(new LevelMedium({ ClassicLevel, path, sync: true })));
+    setLocation(this, 'level', path);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ClassicLevel } from 'classic-level';
+import type { ClassicLevel } from 'classic-level';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import {
   ACKNOWLEDGED,
@@ -52,6 +52,8 @@ type Batch =
   | { readonly type: 'del'; readonly key: Buffer };
 
 export interface LevelMediumOptions {
+  /** The driver is passed in, so that a program without it can bundle this module. */
+  readonly ClassicLevel: typeof ClassicLevel;
   readonly path: string;
   /** Whether a write waits for its fsync. Passed to LevelDB's option of the same name. */
   readonly sync: boolean;
@@ -187,7 +189,7 @@ export class LevelMedium implements BlockMedium {
 
   async #openFiles(): Promise<ClassicLevel<Buffer, Buffer>> {
     const { path } = this.#options;
-    const db = new ClassicLevel<Buffer, Buffer>(path, {
+    const db = new this.#options.ClassicLevel<Buffer, Buffer>(path, {
       keyEncoding: 'buffer',
       valueEncoding: 'buffer',
       compression: false,
@@ -331,7 +333,7 @@ export class LevelMedium implements BlockMedium {
   async #destroyFiles(): Promise<void> {
     try {
       rmSync(this.markPath, { force: true });
-      await ClassicLevel.destroy(this.#options.path);
+      await this.#options.ClassicLevel.destroy(this.#options.path);
     } catch (error) {
       throw asHoldfastError(error, this.#options.path);
     }
@@ -343,7 +345,10 @@ export class LevelMedium implements BlockMedium {
    */
   async #assertUnused(): Promise<void> {
     const { path } = this.#options;
-    const db = new ClassicLevel(path, { createIfMissing: false, errorIfExists: true });
+    const db = new this.#options.ClassicLevel(path, {
+      createIfMissing: false,
+      errorIfExists: true,
+    });
     try {
       await db.open();
     } catch (error) {

@@ -1,13 +1,17 @@
 /// <reference types="node" preserve="true" />
 /** `SqliteLogStore`: a log store in a SQLite database. Needs the package `better-sqlite3`. */
+import { existsSync } from 'node:fs';
+import Database from 'better-sqlite3';
 import { HoldfastError, optionNames, checkKnownOptions } from '../../src/base/index.ts';
-import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
+import { BackedLogStore, BlockBackend, setLocation, storePath } from '../../src/log-store/index.ts';
+import { checkDriverVersion } from './driver-version.ts';
 import { SqliteMedium } from './sqlite-medium.ts';
 
 export interface SqliteLogStoreOptions {
   /**
    * The database file. It is created when missing, and so are the directories above it. Other files
    * of the store have names that begin with this path: SQLite's journals, and the snapshots.
+   * For a symbolic link, they are beside its target.
    */
   readonly path: string;
   /**
@@ -31,8 +35,18 @@ export class SqliteLogStore extends BackedLogStore {
     checkKnownOptions('SqliteLogStore', options, NAMES);
     const path = storePath(options.path, 'sqlite');
     const synchronous = checkSynchronous(options.synchronous);
-    super(new BlockBackend(new SqliteMedium({ path, synchronous })));
+    checkNotInMemory(path);
+    checkDriverVersion(import.meta.url);
+    super(new BlockBackend(new SqliteMedium({ Database, path, synchronous })));
+    setLocation(this, 'sqlite', path);
   }
+}
+
+/** A store that an earlier release has created under this name stays usable. */
+function checkNotInMemory(path: string): void {
+  if (path !== ':memory:' || existsSync(path)) return;
+  const remedy = "use MemoryLogStore from 'holdfast', or give the path of a file";
+  throw new HoldfastError('invalid-argument', `SqliteLogStore cannot use ':memory:': ${remedy}`);
 }
 
 /** Accepts the pragma's two durable values as SQLite does: in any case, or as their numbers. */

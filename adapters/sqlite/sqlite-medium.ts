@@ -2,33 +2,34 @@
  * Keeps a log's blocks and records in rows of a SQLite database, and its snapshots in files beside
  * it.
  */
-import { closeSync, existsSync, openSync, readSync, rmSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
-import Database from 'better-sqlite3';
-import { HoldfastError, needsNewerRelease, NewerFormatError } from '../../src/base/index.ts';
+import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type Database from 'better-sqlite3';
+import { HoldfastError } from '../../src/base/index.ts';
 import {
   corruptDataError,
-  driverFailure,
   lockPath,
   checkStoreKind,
   makeDirectory,
   ScanPauses,
   SnapshotFiles,
   dataDirectoryError,
-  verifyBlock,
+  realPathOf,
   writeFailure,
 } from '../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, PathLock, RecordName } from '../../src/log-store/index.ts';
-import { checkDriverVersion } from './driver-version.ts';
+import {
+  APPLICATION_ID,
+  asHoldfastError,
+  checkHeader,
+  checkWal,
+  LAYOUT_VERSION,
+  type BlockRow,
+} from './file-checks.ts';
 import { keepingWal, restoreKeptWal } from './kept-wal.ts';
-import { lacksSpace } from './space-probe.ts';
-import { findWalDamage, hasFrames, settleWal } from './wal-check.ts';
+import { hasFrames, settleWal } from './wal-check.ts';
 import { WalSync } from './wal-sync.ts';
 
-/** SQLite's `application_id`, `HFLS` in ASCII, which marks a database as a log store. */
-const APPLICATION_ID = 0x48464c53;
-const LAYOUT_VERSION = 2;
-const HEADER_BYTES = 100;
 /** The page size of new databases: twice SQLite's default, which saves a fifth of the work. */
 const PAGE_BYTES = 8192;
 const CHECKPOINT_BYTES = 4 * 1024 * 1024;
@@ -54,6 +55,8 @@ const SCHEMA = `
 `;
 
 export interface SqliteMediumOptions {
+  /** The driver is passed in, so that a program without it can bundle this module. */
+  readonly Database: typeof Database;
   readonly path: string;
   /**
    * Like SQLite's pragma. With `full` and `extra` a commit is durable. SQLite itself is then set to
@@ -65,11 +68,6 @@ export interface SqliteMediumOptions {
    * 4 MiB by default.
    */
   readonly checkpointBytes?: number;
-}
-
-interface BlockRow {
-  readonly first: number;
-  readonly bytes: Uint8Array;
 }
 
 interface Statements {
@@ -100,90 +98,6 @@ function prepare(db: Database.Database): Statements {
   };
 }
 
-function asHoldfastError(error: unknown, path: string): unknown {
-  if (!(error instanceof Database.SqliteError)) {
-    return driverFailure('better-sqlite3', error) ?? error;
-  }
-  const { code } = error;
-  const options = { cause: error, outcome: 'unknown' as const };
-  if (code.startsWith('SQLITE_BUSY') || code.startsWith('SQLITE_LOCKED')) {
-    return new HoldfastError('data-in-use', `another process has ${path} open; stop it first`, {
-      cause: error,
-    });
-  }
-  if (code === 'SQLITE_FULL' || (code === 'SQLITE_IOERR_WRITE' && lacksSpace(path))) {
-    return new HoldfastError('disk-full', `no space left to write ${path}`, options);
-  }
-  if (code.startsWith('SQLITE_CORRUPT') || code === 'SQLITE_NOTADB') {
-    return corruptDataError('entry', `${path}: ${error.message}`);
-  }
-  return new HoldfastError('disk-failed', `${path}: ${error.message} (${code})`, options);
-}
-
-/** Checks an existing file before SQLite may change it. Returns whether the file exists. */
-function checkHeader(path: string): boolean {
-  const header = Buffer.alloc(HEADER_BYTES);
-  let length: number;
-  try {
-    if (!existsSync(path)) return false;
-    const file = openSync(path, 'r');
-    try {
-      length = readSync(file, header, 0, HEADER_BYTES, 0);
-    } finally {
-      closeSync(file);
-    }
-  } catch (error) {
-    throw dataDirectoryError(path, error);
-  }
-  // An empty file: the process that created it ended before its first transaction.
-  if (length === 0) return true;
-  const isDatabase = header.toString('latin1', 0, 16) === 'SQLite format 3\0';
-  if (!isDatabase || header.readUInt32BE(68) !== APPLICATION_ID) {
-    throw new HoldfastError(
-      'data-directory',
-      `${path} is not a holdfast log store; choose another file, or move it away`,
-    );
-  }
-  const version = header.readUInt32BE(60);
-  if (version > LAYOUT_VERSION) {
-    throw needsNewerRelease(new NewerFormatError(`${path} has layout`, version, LAYOUT_VERSION));
-  }
-  if (version !== LAYOUT_VERSION) {
-    throw new HoldfastError(
-      'data-directory',
-      `${path} has layout ${version}, not ${LAYOUT_VERSION}; open it with the release that ` +
-        'wrote it',
-    );
-  }
-  return true;
-}
-
-/**
- * Throws when the write-ahead log has lost acknowledged transactions. Must run before SQLite opens
- * the log, since closing would remove the evidence.
- */
-function checkWal(path: string): void {
-  const found = findWalDamage(`${path}-wal`);
-  if (found === undefined) return;
-  const hadSharedMemory = existsSync(`${path}-shm`);
-  // Read-only, so that SQLite does not checkpoint the WAL. Fails if another process has locked the
-  // file.
-  const db = new Database(path, { readonly: true, timeout: 0 });
-  let last: number;
-  try {
-    const newest = db.prepare<[], BlockRow>('SELECT * FROM block ORDER BY first DESC').get();
-    last = newest === undefined ? 0 : verifyBlock(newest.first, newest.bytes);
-  } catch (error) {
-    const mapped = asHoldfastError(error, path);
-    const isLocked = mapped instanceof HoldfastError && mapped.code === 'data-in-use';
-    throw isLocked ? mapped : corruptDataError('entry', `write-ahead log: ${found}`);
-  } finally {
-    db.close();
-    if (!hadSharedMemory) rmSync(`${path}-shm`, { force: true });
-  }
-  throw corruptDataError('entry', `write-ahead log: ${found}`, last + 1);
-}
-
 export class SqliteMedium implements BlockMedium {
   readonly kind = 'sqlite';
   readonly copiesChunks = true;
@@ -200,10 +114,10 @@ export class SqliteMedium implements BlockMedium {
   #loggedBytes = 0;
 
   constructor(options: SqliteMediumOptions) {
-    checkDriverVersion();
-    // Resolve the path now, since the working directory may change. Reject trailing white space,
-    // which the driver would trim.
-    const path = resolve(options.path);
+    // Resolve the path now, since the working directory may change. Follow symbolic links, since
+    // SQLite keeps its write-ahead log beside their target.
+    const path = realPathOf(options.path);
+    // The driver would trim trailing white space.
     if (path !== path.trimEnd()) {
       const text = `path is '${options.path}': a database file's name cannot end with white space`;
       throw new HoldfastError('invalid-argument', text);
@@ -232,7 +146,7 @@ export class SqliteMedium implements BlockMedium {
     makeDirectory(dirname(path));
     await this.#takeLock();
     restoreKeptWal(`${path}-wal`);
-    if (checkHeader(path)) checkWal(path);
+    if (checkHeader(path)) checkWal(path, this.#options.Database);
     const hadLog = hasFrames(`${path}-wal`);
     this.#openDatabase(identity);
     this.#checkJournal(hadLog);
@@ -262,7 +176,7 @@ export class SqliteMedium implements BlockMedium {
     // reads `needed`: see `JOURNAL_RECORD`.
     this.#loggedBytes = Infinity;
     try {
-      const db = new Database(path, { timeout: 0 });
+      const db = new this.#options.Database(path, { timeout: 0 });
       this.#db = db;
       // Set before the first access, so that the lock is kept until the process ends, and no file
       // for shared memory is needed.
@@ -484,7 +398,7 @@ export class SqliteMedium implements BlockMedium {
 
   #assertUnused(): void {
     const { path } = this.#options;
-    const db = new Database(path, { timeout: 0 });
+    const db = new this.#options.Database(path, { timeout: 0 });
     try {
       db.pragma('locking_mode = EXCLUSIVE');
       db.exec('BEGIN EXCLUSIVE; COMMIT');

@@ -16,7 +16,7 @@ import { inPlaceRecoveryPaths, isPartOfStore } from '../log-store/data-directory
 import { renameSync } from '../system/rename.ts';
 import { STORE_NAMES, type DurableKind } from '../log-store/data-directory.ts';
 import { syncDirectory } from '../log-store/directory.ts';
-import type { StillLocked } from './data-lock.ts';
+import type { StillLocked } from '../log-store/lock/data-lock.ts';
 import { restoreInto, type RestoreFlags } from './restore-directory.ts';
 
 /** Whether this process may create files beside the directory. A root has no such place. */

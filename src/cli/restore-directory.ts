@@ -14,7 +14,7 @@ import {
 } from '../log-store/data-directory.ts';
 import { syncDirectory } from '../log-store/directory.ts';
 import { numberOption } from './context.ts';
-import { isLockFile } from './data-lock.ts';
+import { isLockFile } from '../log-store/lock/data-lock.ts';
 import { readPasswordList } from './password-list.ts';
 import { parsePeers } from './peers.ts';
 import { durableKind, storeIn, storeKindsIn, type DurableKind } from './store-choice.ts';

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { checkDriverVersion } from '../../adapters/sqlite/driver-version.ts';
 import { HoldfastError } from '../base/index.ts';
 import {
+  DRIVERS,
   STORE_KINDS,
   STORE_MARKER,
   STORE_NAMES,
@@ -13,11 +14,11 @@ import {
   type StoreKind,
 } from '../log-store/data-directory.ts';
 import { makeDirectory } from '../log-store/directory.ts';
-import { driverFailure } from '../log-store/errors.ts';
 import type { LogStore } from '../log-store/index.ts';
+import { describeStore, viewDirectory } from '../stores/directory-view.ts';
 import { usageError } from './exit.ts';
 
-export { storeKindsIn, STORE_NAMES, type DurableKind, type StoreKind };
+export { storeKindsIn, type DurableKind, type StoreKind };
 
 export function parseStoreKind(text: string): StoreKind {
   const found = STORE_KINDS.find((kind) => kind === text);
@@ -34,7 +35,7 @@ export function usualStoreKind(directory: string | undefined): DurableKind {
   const [found] = directory === undefined ? [] : storeKindsIn(directory);
   if (found !== undefined) return found;
   try {
-    checkDriverVersion();
+    checkDriverVersion(import.meta.url);
     const Database: new (path: string) => { close(): void } = createRequire(import.meta.url)(
       'better-sqlite3',
     );
@@ -71,6 +72,7 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
     const { MemoryLogStore } = await import('../log-store/index.ts');
     return new MemoryLogStore();
   }
+  checkDataAreInside(directory);
   const kinds = storeKindsIn(directory);
   if (kinds.length > 1) {
     const found = `'${directory}' holds the data of a ${kinds.join(' store and of a ')} store`;
@@ -105,48 +107,30 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
  * there.
  */
 export async function storeIn(kind: DurableKind, directory: string): Promise<LogStore> {
-  const path = join(directory, STORE_NAMES[kind]);
-  if (kind === 'file') {
-    const { FileLogStore } = await import('../log-store/index.ts');
-    return new FileLogStore({ path });
-  }
-  if (kind === 'sqlite') {
-    const sqlite = import('../../adapters/sqlite/index.ts');
-    const { SqliteLogStore } = await withDriver(kind, 'better-sqlite3@12', sqlite);
-    return new SqliteLogStore({ path });
-  }
-  tryDriver('classic-level');
-  const level = import('../../adapters/level/index.ts');
-  const { LevelLogStore } = await withDriver(kind, 'classic-level@3', level);
-  return new LevelLogStore({ path });
+  return (await loadDriver(kind))(join(directory, STORE_NAMES[kind]));
 }
 
-/**
- * Throws if a driver fails to load. It uses `require`, since after a failed `import` Node 20
- * reports the error a second time, with a stack trace.
- */
-function tryDriver(driver: string): void {
-  try {
-    createRequire(import.meta.url)(driver);
-  } catch (error) {
-    const failure = driverFailure(driver, error);
-    if (failure !== undefined) throw failure;
-  }
-}
-
-/**
- * Awaits the import of a store adapter, and explains a missing or broken driver. The drivers are
- * optional packages.
- */
-async function withDriver<T>(kind: StoreKind, driver: string, adapter: Promise<T>): Promise<T> {
-  try {
-    return await adapter;
-  } catch (error) {
-    const failure = driverFailure(driver.replace(/@.*/, ''), error);
-    if (failure !== undefined) throw failure;
-    if (!(error instanceof Error) || !('code' in error)) throw error;
-    if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
+/** `loadKind` for a command, for which a missing driver is a usage error. */
+export async function loadDriver(kind: DurableKind): Promise<(path: string) => LogStore> {
+  const { isMissingModule, loadKind } = await import('../stores/built-in.ts');
+  if (kind === 'sqlite') checkDriverVersion(import.meta.url);
+  return await loadKind(kind).catch((error: Error) => {
+    if (kind === 'file' || !isMissingModule(error.cause)) throw error;
+    const { name, version } = DRIVERS[kind];
     const rule = `--store ${kind} needs a driver that is not installed`;
-    throw usageError(`${rule}: npm install ${driver}, or use --store file, which needs none`);
-  }
+    const remedy = `npm install ${name}@${version}, or use --store file, which needs none`;
+    throw usageError(`${rule}: ${remedy}`);
+  });
+}
+
+/** @throws HoldfastError `data-directory` if a service keeps this directory's data elsewhere */
+export function checkDataAreInside(directory: string): void {
+  const { remembered } = viewDirectory(directory);
+  if (remembered === undefined) return;
+  const remedy =
+    remembered.path === undefined
+      ? 'only that program can open it, as with `backupStore`'
+      : `move them in with \`holdfast change-store --data ${directory} --to ${remembered.kind}\``;
+  const text = `the data of '${directory}' are in ${describeStore(remembered)}`;
+  throw new HoldfastError('data-directory', `${text}: ${remedy}`);
 }

@@ -17,6 +17,11 @@ export const STORE_NAMES: Readonly<Record<DurableKind, string>> = {
   level: 'level',
   file: 'holdfast-log',
 };
+/** The optional packages that the stores need, with the versions to install. */
+export const DRIVERS = {
+  sqlite: { name: 'better-sqlite3', version: 12 },
+  level: { name: 'classic-level', version: 3 },
+} as const;
 const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
   sqlite: 'SqliteLogStore',
   level: 'LevelLogStore',
@@ -24,6 +29,13 @@ const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
 };
 /** The file that marks a directory as a file store or a LevelDB store. */
 export const STORE_MARKER = 'HOLDFAST';
+
+/** What a service keeps in its data directory besides a store. */
+export const SERVICE_FILES = { holder: 'holdfast-holder', record: 'holdfast-store.json' } as const;
+
+export function isServiceFile(name: string): boolean {
+  return Object.values(SERVICE_FILES).some((own) => name.startsWith(own));
+}
 
 /** What Linux, macOS and Windows put on a volume, or into a folder that they show. */
 const SYSTEM_FILES = [

@@ -7,9 +7,11 @@ import {
   openSync,
   readdirSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError, lacksDirectorySync, messageOf } from '../base/index.ts';
+import { renameSync } from '../system/rename.ts';
 import { isFull } from './errors.ts';
 
 /** The error for a path that a store cannot use. */
@@ -37,6 +39,23 @@ export function syncDirectory(path: string): void {
     if (!lacksDirectorySync(error)) throw error;
   } finally {
     closeSync(directory);
+  }
+}
+
+/** Writes a small file atomically and durably, by way of `FILE.new`. */
+export function replaceFile(path: string, text: string, mode = 0o600): void {
+  try {
+    const file = openSync(`${path}.new`, 'w', mode);
+    try {
+      writeFileSync(file, text);
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    renameSync(`${path}.new`, path);
+    syncDirectory(dirname(path));
+  } catch (error) {
+    throw dataDirectoryError(dirname(path), error);
   }
 }
 

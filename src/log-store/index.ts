@@ -47,6 +47,7 @@ export {
   type StoreLayout,
 } from './store-directory.ts';
 export { checkStoreKind, storePath } from './data-directory.ts';
+export { realPathOf, setLocation } from './store-location.ts';
 export { ScanPauses } from './scan-pauses.ts';
 export { contentOf } from './snapshot-content.ts';
 export { SnapshotFiles } from './snapshot-files.ts';

@@ -3,23 +3,11 @@
  * else, so a directory with other content is rejected untouched. It also records when the creation
  * is complete: until then nothing was acknowledged.
  */
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  rmdirSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
-import { renameSync } from '../system/rename.ts';
-import { checkStoreKind, isSystemFile, STORE_MARKER } from './data-directory.ts';
-import { makeDirectory, syncDirectory, dataDirectoryError } from './directory.ts';
+import { checkStoreKind, isServiceFile, isSystemFile, STORE_MARKER } from './data-directory.ts';
+import { makeDirectory, replaceFile, dataDirectoryError } from './directory.ts';
 
 const NAME = STORE_MARKER;
 /** The file that names the process which uses the directory. */
@@ -59,7 +47,8 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
   try {
     if (!existsSync(path)) return 'absent';
     names = readdirSync(path).filter(
-      (name) => name !== NEW_NAME && !name.startsWith(OWNER) && !isSystemFile(name),
+      (name) =>
+        name !== NEW_NAME && !isServiceFile(name) && !name.startsWith(OWNER) && !isSystemFile(name),
     );
     text = names.includes(NAME) ? readFileSync(join(path, NAME), 'utf8') : undefined;
   } catch (error) {
@@ -84,27 +73,24 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
   }
 }
 
+/** Returns the kind of the complete store that this very directory is, if it is one. */
+export function markedKind(path: string): 'file' | 'level' | undefined {
+  if (!existsSync(join(path, NAME))) return undefined;
+  try {
+    const text = readFileSync(join(path, NAME), 'utf8');
+    if (text.endsWith('being created\n')) return undefined;
+    // Opening it as a file store reports a marker that is damaged.
+    return text.startsWith('holdfast log store, level') ? 'level' : 'file';
+  } catch (error) {
+    throw dataDirectoryError(path, error);
+  }
+}
+
 function checkLayoutVersion(path: string, text: string, { kind, version }: StoreLayout): void {
   const beginning = `holdfast log store, ${kind}, layout `;
   const found = text.startsWith(beginning) ? Number(text.slice(beginning.length)) : 0;
   if (!(found > version)) return;
   throw needsNewerRelease(new NewerFormatError(`${path} has layout`, found, version));
-}
-
-function writeMarker(path: string, text: string): void {
-  try {
-    const file = openSync(join(path, NEW_NAME), 'w', 0o600);
-    try {
-      writeFileSync(file, text);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    renameSync(join(path, NEW_NAME), join(path, NAME));
-    syncDirectory(path);
-  } catch (error) {
-    throw dataDirectoryError(path, error);
-  }
 }
 
 /**
@@ -118,12 +104,12 @@ export function beginCreation(path: string, layout: StoreLayout): void {
   } catch {
     // Ignore it: the directory may be another user's, or the file system may keep no permissions.
   }
-  writeMarker(path, creating(layout));
+  replaceFile(join(path, NAME), creating(layout));
 }
 
 /** Marks the creation as complete. All files of the empty store must be durable by now. */
 export function endCreation(path: string, layout: StoreLayout): void {
-  writeMarker(path, created(layout));
+  replaceFile(join(path, NAME), created(layout));
 }
 
 /**

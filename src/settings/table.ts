@@ -155,6 +155,7 @@ const TABLE = {
   },
   store: {
     rule: 'store',
+    alsoReadBy: ['local', 'replica'],
     flag: '--store <kind>',
     help: 'sqlite, level, file or memory (default: see below)',
   },

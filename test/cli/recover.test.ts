@@ -14,7 +14,7 @@ import {
   type Term,
 } from '../../src/index.ts';
 import { encodeMembership, initialMembership } from '../../src/raft/index.ts';
-import { whileLocked } from '../../src/cli/data-lock.ts';
+import { whileLocked } from '../../src/log-store/lock/data-lock.ts';
 import { restoreAndReplace } from '../../src/cli/restore-directory.ts';
 import { freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';

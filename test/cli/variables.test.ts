@@ -11,7 +11,11 @@ import { SETTING_NAMES } from '../../src/settings/setting-tables.ts';
 
 type Variables = Record<string, string>;
 
-const REPLICA = { HOLDFAST_DISCOVER: 'dns:shop:7400', HOLDFAST_CREATE: 'true' };
+const REPLICA = {
+  HOLDFAST_DISCOVER: 'dns:shop:7400',
+  HOLDFAST_CREATE: 'true',
+  HOLDFAST_DATA: 'data',
+};
 const SWITCH = { on: true, FALSE: false };
 /** For each variable that both read: its option, and texts with their values. */
 const SHARED: Record<string, [string, Record<string, unknown>]> = {
@@ -29,6 +33,7 @@ const SHARED: Record<string, [string, Record<string, unknown>]> = {
   RESTORE: ['restore', { '"a b.hfb"': 'a b.hfb' }],
   BACKUPS: ['backups', { 's3://bucket/shop': 's3://bucket/shop' }],
   BACKUP_INTERVAL: ['backupInterval', { '5m': '5m' }],
+  STORE: ['store', { sqlite: 'sqlite', level: 'level', file: 'file' }],
   DATA: ['data', { '~/shop': `${homedir()}/shop` }],
   SKIP_ENTRY: ['skipEntries', { '1-0-9f3a61c4, 2-0-9f3a61c4': ['1-0-9f3a61c4', '2-0-9f3a61c4'] }],
   LOG_LEVEL: ['logLevel', { error: 'error' }],
@@ -46,7 +51,7 @@ const SPECIAL = new Set(['ENDPOINTS', 'SECRET', 'SECRET_FILE']);
 
 function ofServe(variables: Variables): Record<string, unknown> {
   const { values } = checkConfig([fromEnvironment(variables, SETTING_NAMES, assert.fail)]);
-  return { ...startOptions(values), data: values.data };
+  return { ...startOptions(values), data: values.data, store: values.store };
 }
 
 function ofService(variables: Variables) {

@@ -4,21 +4,16 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { linesOf, listing, PROGRAM, promisedBy } from './readme.ts';
 
-const TWO_RUNS = listing('node first.mjs');
-
-test("the count of the README's program grows with each run", async () => {
-  assert.deepEqual(await linesOf(`${TWO_RUNS}test -d .holdfast`), promisedBy(TWO_RUNS));
-});
-
-for (const [store, file] of [
-  ['sqlite', 'data/shop.db'],
-  ['level', 'data/shop'],
-] as const) {
-  test(`the README's program keeps its count in the store ${store}`, async () => {
-    const program = PROGRAM.replace(/^const node = .*/m, listing(`adapters/${store}`));
-    assert.deepEqual(await linesOf(`${TWO_RUNS}test -e ${file}`, program), promisedBy(TWO_RUNS));
+test("the count of the README's program grows with each run, and through each swap", async () => {
+  const swaps = Object.entries({ sqlite: 'holdfast.db', level: 'level' }).map(([store, file]) => {
+    const [line, promise] = listing(`store: '${store}'`).trim().split(' // ');
+    return `sed "s/^const node = .*/${line}/" first.mjs > swapped.mjs
+      node swapped.mjs # ${promise}
+      test -e .holdfast/shop/${file}`;
   });
-}
+  const script = [listing('node first.mjs'), ...swaps].join('\n');
+  assert.deepEqual(await linesOf(script), promisedBy(script));
+});
 
 test("the entry point shows the README's program", () => {
   const comment = readFileSync('src/index.ts', 'utf8').replaceAll(/^ \* ?/gm, '');

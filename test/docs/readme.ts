@@ -18,10 +18,10 @@ export function listing(part: string): string {
 export const PROGRAM: string = listing('registry.put(');
 
 /** Returns the lines that a script prints. */
-export async function linesOf(script: string, program: string = PROGRAM): Promise<string[]> {
+export async function linesOf(script: string): Promise<string[]> {
   const cwd = mkdtempSync(join(tmpdir(), 'holdfast-readme-'));
   try {
-    writeFileSync(join(cwd, 'first.mjs'), program);
+    writeFileSync(join(cwd, 'first.mjs'), PROGRAM);
     writeFileSync(join(cwd, 'package.json'), '{}');
     mkdirSync(join(cwd, 'node_modules'));
     symlinkSync(process.cwd(), join(cwd, 'node_modules', 'holdfast'));

@@ -18,6 +18,11 @@ import { killCommands, Project } from './project.mjs';
 const NODE = '24.24.0';
 const INSTALL = 'npm install --prefer-offline --ignore-scripts --no-audit --no-fund';
 const THREE_RUNS = /(?:report v\d ends[^]*){3}/;
+const COUNT_ROUTE = `import { node } from '@/lib/holdfast';
+export async function POST() {
+  console.log('count', await node.registry.increment('count'), 'in', node.status().node?.store);
+  return new Response();
+}`;
 
 const options = { verbose: { type: 'boolean' }, keep: { type: 'boolean' } };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
@@ -138,6 +143,31 @@ async function checkSigterm(project) {
   server.assertQuiet();
 }
 
+async function checkSwap(project) {
+  const counts = async (line, count) => {
+    const server = await serve(project, line);
+    await Promise.all([server.prints(/count \d+ in \w+\n/), server.request('POST', '/count')]);
+    assert.match(server.output, new RegExp(`count ${count}\n`));
+    server.signalGroup('SIGINT');
+    await server.ended();
+    server.assertQuiet();
+  };
+  project.append('app/count/route.ts', COUNT_ROUTE);
+  await project.run(`${INSTALL} better-sqlite3@13 classic-level@3`);
+  await counts(FRAMEWORKS.next.dev, '1 in file');
+  project.edit(project.jobsFile, "('shop')", "('shop', { store: 'sqlite' })");
+  await counts(FRAMEWORKS.next.dev, '2 in sqlite');
+
+  project.edit(project.jobsFile, "'sqlite'", "'level'");
+  project.append(project.jobsFile, "import 'better-sqlite3';\nimport 'classic-level';\n");
+  project.edit('next.config.mjs', '{', "{ serverExternalPackages: ['classic-level'],");
+  (await project.run('next build')).assertQuiet();
+  const moved = join(directory, 'standalone-with-drivers');
+  renameSync(join(project.directory, '.next/standalone'), moved);
+  const start = `HOLDFAST_DATA=${project.directory}/.holdfast/shop node ${moved}/server.js`;
+  await counts(project.production.replace(/HOLDFAST_DATA.*/, start), '3 in level');
+}
+
 function testNext(project) {
   test('without NEXT_MANUAL_SIG_HANDLE, the start and the exit name it', async () => {
     const line = project.production.replace('NEXT_MANUAL_SIG_HANDLE=true', '');
@@ -155,6 +185,9 @@ function testNext(project) {
     assert.deepEqual(readdirSync(moved).toSorted(), expected);
     await checkLock(project, project.production.replace(/node_mod.*/, `node ${moved}/server.js`));
   });
+
+  test('one word swaps the store, in development and in a standalone server', () =>
+    checkSwap(project));
 }
 
 function testNest(project) {

@@ -1,5 +1,7 @@
 /** Stores that each break one promise of the contract: the conformance suite must notice. */
 import { join } from 'node:path';
+import Database from 'better-sqlite3';
+import { ClassicLevel } from 'classic-level';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
 import { LevelMedium } from '../../adapters/level/level-medium.ts';
@@ -15,12 +17,14 @@ import type {
 
 export function createUnsyncedSqlite(directory: string): LogStore {
   const path = join(directory, 'log.db');
-  return new BackedLogStore(new BlockBackend(new SqliteMedium({ path, synchronous: 'off' })));
+  return new BackedLogStore(
+    new BlockBackend(new SqliteMedium({ Database, path, synchronous: 'off' })),
+  );
 }
 
 export function createUnsyncedLevel(directory: string): LogStore {
   const path = join(directory, 'log');
-  return new BackedLogStore(new BlockBackend(new LevelMedium({ path, sync: false })));
+  return new BackedLogStore(new BlockBackend(new LevelMedium({ ClassicLevel, path, sync: false })));
 }
 
 /** The vote in one transaction, the entries in another. */

@@ -4,6 +4,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { blockKey, CLOSING_KEY, recordKey } from '../../adapters/level/keys.ts';
+import Database from 'better-sqlite3';
+import { ClassicLevel } from 'classic-level';
 import { LevelMedium } from '../../adapters/level/level-medium.ts';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
@@ -34,7 +36,11 @@ const MOST_AT_ONCE = 28;
 test('[LOG-27] a compacted log is removed completely, spread over many writes', async () => {
   const media: WatchedMedium[] = [];
   const create = (directory: string): BackedLogStore => {
-    const medium = new WatchedMedium({ path: join(directory, 'log.db'), synchronous: 'full' });
+    const medium = new WatchedMedium({
+      Database,
+      path: join(directory, 'log.db'),
+      synchronous: 'full',
+    });
     media.push(medium);
     return new BackedLogStore(new BlockBackend(medium));
   };
@@ -72,7 +78,12 @@ test('[LOG-27] level: few writes remove compacted entries and free their space',
     }
   }
   const create = (path: string): BackedLogStore => {
-    const medium = new Watched({ path: join(path, 'db'), sync: false, compactAfterBytes: 2 ** 24 });
+    const medium = new Watched({
+      ClassicLevel,
+      path: join(path, 'db'),
+      sync: false,
+      compactAfterBytes: 2 ** 24,
+    });
     return new BackedLogStore(new BlockBackend(medium));
   };
   await withRig(create, async (rig, directory) => {

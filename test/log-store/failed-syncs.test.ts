@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import Database from 'better-sqlite3';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
 import {
   assertLog,
@@ -42,7 +43,11 @@ test('[LOG-28] sqlite: after a failed sync the store rejects further writes', as
     const store = await rig.open(directory);
     await store.storeEntries(entries(1, 3));
     await store.close();
-    const medium = new SqliteMedium({ path: join(directory, 'log.db'), synchronous: 'full' });
+    const medium = new SqliteMedium({
+      Database,
+      path: join(directory, 'log.db'),
+      synchronous: 'full',
+    });
     await medium.open(new Uint8Array());
     const change = { records: [], removed: [], added: [] };
     const heal = failSyncs(t, 'EIO');

@@ -31,7 +31,11 @@ class WatchedMedium extends SqliteMedium {
 }
 
 function create(directory: string): BackedLogStore {
-  const medium = new SqliteMedium({ path: join(directory, 'log.db'), synchronous: 'full' });
+  const medium = new SqliteMedium({
+    Database,
+    path: join(directory, 'log.db'),
+    synchronous: 'full',
+  });
   return new BackedLogStore(new BlockBackend(medium));
 }
 
@@ -48,7 +52,11 @@ const COUNT = 700;
 test('[LOG-10] sqlite: entries lost from the database file are reported', async () => {
   const media: WatchedMedium[] = [];
   const createWatched = (directory: string): BackedLogStore => {
-    const medium = new WatchedMedium({ path: join(directory, 'log.db'), synchronous: 'full' });
+    const medium = new WatchedMedium({
+      Database,
+      path: join(directory, 'log.db'),
+      synchronous: 'full',
+    });
     media.push(medium);
     return new BackedLogStore(new BlockBackend(medium));
   };
@@ -106,7 +114,7 @@ test('[LOG-10] sqlite: the next open writes a head record that a crash left out'
     await store.storeEntries(entries(1, 5));
     const image = imageOf(directory, rig);
     await (await rig.open(image)).close();
-    const medium = new SqliteMedium({ path: join(image, 'log.db'), synchronous: 'full' });
+    const medium = new SqliteMedium({ Database, path: join(image, 'log.db'), synchronous: 'full' });
     await medium.open(new Uint8Array());
     assert.equal(decodeHead(medium.getRecord('head')!).last, 5);
     await medium.close();

@@ -18,7 +18,12 @@ const FRAME_BYTES = 24 + 8192;
 
 function create(directory: string): BackedLogStore {
   const path = join(directory, 'log.db');
-  const medium = new SqliteMedium({ path, synchronous: 'full', checkpointBytes: 200_000 });
+  const medium = new SqliteMedium({
+    Database,
+    path,
+    synchronous: 'full',
+    checkpointBytes: 200_000,
+  });
   return new BackedLogStore(new BlockBackend(medium));
 }
 
@@ -119,7 +124,8 @@ test('[LOG-23] sqlite: a frame with a damaged salt is reported as damage', async
 test('[LOG-23] sqlite: a disk that stays full after a checkpoint damages nothing', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-sqlite-'));
   t.after(() => rmSync(directory, { recursive: true }));
-  const medium = () => new SqliteMedium({ path: join(directory, 'log.db'), synchronous: 'full' });
+  const medium = () =>
+    new SqliteMedium({ Database, path: join(directory, 'log.db'), synchronous: 'full' });
   const memory = new Database(':memory:');
   const statements = Object.getPrototypeOf(memory.prepare('SELECT 1'));
   memory.close();

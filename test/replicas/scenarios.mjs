@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { storeKindsIn } from '../../dist/src/log-store/data-directory.js';
 import { inPackage } from '../../dist/test/docs/compile.js';
 import { Project } from '../../dist/test/service/one-machine/project.js';
 import { freeAddresses } from '../../dist/test/support/ports.js';
@@ -112,23 +113,27 @@ async function reloadUnderPm2(scenario, isLong, installed, instances) {
   return check();
 }
 
-/** The instances of `Holdfast.service` share one store, which each reload passes on. */
+/** The instances of `Holdfast.service` share one store, whose kind each reload changes. */
 async function reloadSharedStore(scenario, isLong, installed) {
   const project = new Project();
   scenario.defer(() => project[Symbol.asyncDispose]());
   const variables = { NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local' };
   const pm2 = pm2For(scenario, await installed, variables);
   const checkRelease = async (release) => {
-    await until('three new instances write', () => project.writers().length === 3 * release);
-    return project.check(project.writers().slice(-3));
+    await until('four new instances write', () => project.writers().length === 4 * release);
+    return project.check(project.writers().slice(-4));
   };
+  project.write('store', 'file');
   const flags = ['--wait-ready', '--kill-timeout', '30000', '--listen-timeout', '60000'];
-  await pm2('start', project.program, '--name', 'shop', '--cwd', project.path, '-i', '3', ...flags);
+  await pm2('start', project.program, '--name', 'shop', '--cwd', project.path, '-i', '4', ...flags);
   let writes = await checkRelease(1);
   for (let release = 2; release <= (isLong ? 4 : 2); release++) {
+    const store = ['sqlite', 'level', 'file'][release - 2];
+    project.write('store', store);
     await pm2('reload', 'shop');
     writes = await checkRelease(release);
-    assert.equal(project.events('drains').length, 3 * (release - 1));
+    assert.equal(project.events('drains').length, 4 * (release - 1));
+    assert.deepEqual(storeKindsIn(join(project.path, '.holdfast/shop')), [store]);
   }
   return writes;
 }

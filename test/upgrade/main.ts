@@ -26,6 +26,7 @@ import { DISKS, FIRST_WITH_REPLICAS, upgradeReplicas } from './replicas/run.ts';
 import { LAYOUTS } from './services/deployment.ts';
 import { exchangeFormats } from './services/formats.ts';
 import { FIRST_WITH_SERVICES, upgradeService } from './services/run.ts';
+import { swapStores } from './services/stores.ts';
 import { CAUSES } from './stuck/causes.ts';
 import { startStuck, STUCK_RELEASE } from './stuck/run.ts';
 import { upgrade } from './upgrade.ts';
@@ -139,7 +140,11 @@ function serviceRuns(release: Release): readonly Run[] {
     title: `a service of ${release.version} in ${layout}`,
     act: (directory, report) => upgradeService({ ...builds, layout, isQuick, directory }, report),
   }));
-  return [formats, ...deploys];
+  const stores: Run = {
+    title: `stores of ${release.version}`,
+    act: (directory, report) => swapStores({ ...builds, directory }, report),
+  };
+  return [formats, ...deploys, ...(release.version === FIRST_WITH_SERVICES ? [stores] : [])];
 }
 
 function stuckRuns(release: Release): readonly Run[] {

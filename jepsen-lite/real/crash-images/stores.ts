@@ -1,4 +1,5 @@
 /** The stores whose recovery is tested, in the form that the child process needs. */
+import { checkDriverVersion } from '../../../adapters/sqlite/driver-version.ts';
 import { BackedLogStore, BlockBackend, type LogStore } from '../../../src/log-store/index.ts';
 
 export type StoreKind = 'sqlite' | 'level' | 'file';
@@ -11,6 +12,8 @@ export async function loadStores(
   kind: StoreKind,
 ): Promise<(directory: string, safety: StoreSafety) => LogStore> {
   if (kind === 'sqlite') {
+    const { default: Database } = await import('better-sqlite3');
+    checkDriverVersion(import.meta.url);
     const { SqliteMedium } = await import('../../../adapters/sqlite/sqlite-medium.ts');
     return (directory, safety) => {
       const synchronous = safety === 'safe' ? 'full' : 'normal';
@@ -18,7 +21,7 @@ export async function loadStores(
       // per run.
       const checkpointBytes = 256 * 1024;
       const path = `${directory}/holdfast.db`;
-      const medium = new SqliteMedium({ path, synchronous, checkpointBytes });
+      const medium = new SqliteMedium({ Database, path, synchronous, checkpointBytes });
       return new BackedLogStore(new BlockBackend(medium));
     };
   }
@@ -31,9 +34,14 @@ export async function loadStores(
       return new BackedLogStore(new BlockBackend(medium));
     };
   }
+  const { ClassicLevel } = await import('classic-level');
   const { LevelMedium } = await import('../../../adapters/level/level-medium.ts');
   return (directory, safety) => {
-    const medium = new LevelMedium({ path: `${directory}/level`, sync: safety === 'safe' });
+    const medium = new LevelMedium({
+      ClassicLevel,
+      path: `${directory}/level`,
+      sync: safety === 'safe',
+    });
     return new BackedLogStore(new BlockBackend(medium));
   };
 }

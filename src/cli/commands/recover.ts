@@ -11,14 +11,14 @@ import {
   recoveryPaths,
 } from '../../log-store/data-directory.ts';
 import { clientTarget, globalFormat } from '../context.ts';
-import { removeLockFiles, whileLocked, type StillLocked } from '../data-lock.ts';
+import { removeLockFiles, whileLocked, type StillLocked } from '../../log-store/lock/data-lock.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { loadMachines } from '../machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
 import { isMovable, mayWriteBeside, restoreInPlace, undoInPlace } from '../recover-in-place.ts';
 import { restoreAndReplace, undoCutOffRecovery } from '../restore-directory.ts';
-import { createStore, durableKind, storeKindsIn } from '../store-choice.ts';
+import { checkDataAreInside, createStore, durableKind, storeKindsIn } from '../store-choice.ts';
 import { furthest, survey, type Survivor } from '../survivors.ts';
 
 interface RecoverFlags {
@@ -182,6 +182,7 @@ async function recover(
 
 function existing(data: string): string {
   if (!existsSync(data)) throw new HoldfastError('data-directory', `'${data}' does not exist`);
+  checkDataAreInside(data);
   if (storeKindsIn(data).length > 0) return resolve(data);
   const remedy =
     "give --data one node's own directory. Rescue an embedded node by calling `backupStore` in it";

@@ -9,7 +9,7 @@ import { withServeFlags } from '../config/flags.ts';
 import type { Config } from '../config/load.ts';
 import { checkNoCutOffRecovery } from '../../log-store/data-directory.ts';
 import { makeDirectory } from '../../log-store/directory.ts';
-import { whileLocked } from '../data-lock.ts';
+import { whileLocked } from '../../log-store/lock/data-lock.ts';
 import { EXIT, exitCodeOf, exitCodeOfSignal, withExitCode } from '../exit.ts';
 import { examples } from '../help.ts';
 import { loadMachines, startMachines } from '../machines-file.ts';

@@ -1,6 +1,7 @@
 /** The public types of `Holdfast.service`. */
 import type { HoldfastError } from '../../base/index.ts';
 import type { Discover, Jobs, LoginOptions, Registry } from '../../client/index.ts';
+import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
@@ -20,7 +21,7 @@ export interface ServiceOptions
     Partial<
       Omit<
         ReplicaSetup,
-        'discover' | 'clusterName' | 'signal' | 'routes' | 'environment' | 'isBackground'
+        'discover' | 'clusterName' | 'signal' | 'routes' | 'environment' | 'isBackground' | 'store'
       >
     >,
     LoginOptions {
@@ -36,6 +37,18 @@ export interface ServiceOptions
    * project, and replicas keep the data in memory.
    */
   readonly data?: string | undefined;
+  /**
+   * The log store in the data directory: by default the one that is there, or else `'file'`. Naming
+   * another one moves the data. A function gets a folder in that directory, and returns a store of
+   * your own. An instance keeps its data at its own path.
+   */
+  readonly store?:
+    | 'file'
+    | 'sqlite'
+    | 'level'
+    | ((directory: string) => LogStore)
+    | LogStore
+    | undefined;
   /** As in `Holdfast.start`, but on by default. The signals are taken from the start on. */
   readonly shutdown?: boolean | ShutdownOptions;
 }

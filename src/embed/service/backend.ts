@@ -17,6 +17,8 @@ export type HostedNode = NodeView & Pick<StartedRegistry, 'address' | 'stop' | '
 export interface BackendEvents {
   /** Aborts a start that still waits. */
   readonly signal: AbortSignal;
+  /** Whether the program has called `start`. */
+  readonly isServer?: boolean;
   /** This process runs that node from now on, or none. */
   readonly hosts: (node: NodeView | undefined) => void;
 }

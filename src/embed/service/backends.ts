@@ -1,10 +1,8 @@
 /** The three things that the environment can make of a service's process. */
-import { resolve } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { connectAndReach, routeOf } from '../../client/connect.ts';
 import type { ConnectOptions } from '../../client/index.ts';
 import { connectSettings, type ConnectSettings } from '../../client/values/settings.ts';
-import { MemoryLogStore } from '../../log-store/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { nodeCode } from '../node-loader.ts';
 import { BESIDE_REPLICA } from '../replica/address-search.ts';
@@ -12,7 +10,9 @@ import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
 import { backgroundEnvironment } from './lifetime.ts';
-import { ANY_PORT, asLocal, storeIn } from './local-backend.ts';
+import { ANY_PORT, asLocal } from './local-backend.ts';
+import { describeRecovery, replicaStore } from './replica-store.ts';
+import { checkStoreOption, storeForChecks } from './store-option.ts';
 
 /**
  * @param options the result of `withVariables`
@@ -20,7 +20,8 @@ import { ANY_PORT, asLocal, storeIn } from './local-backend.ts';
  */
 export function backendOf(name: string, options: ServiceOptions, log: NodeLogger): Backend {
   if (options.endpoints !== undefined) return asClient(clientSettings(name, options));
-  if (options.discover !== 'local') return asReplica(name, options);
+  checkStoreOption(options.store);
+  if (options.discover !== 'local') return asReplica(name, options, log);
   return asLocal(clientSettings(name, options), options, log);
 }
 
@@ -46,22 +47,26 @@ function asClient(settings: ConnectSettings): Backend {
   };
 }
 
-function asReplica(name: string, options: ServiceOptions): Backend {
-  const { data, discover = [], create = true } = options;
-  const { store = data === undefined ? new MemoryLogStore() : storeIn(resolve(data)) } = options;
-  const setup = { ...options, clusterName: name, discover, create, store };
-  const { handOverMs, node: resolved, isEphemeral } = resolveDiscovery(setup);
+function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Backend {
+  const { discover = [], create = true } = options;
+  const { place, isInMemory, prepare } = replicaStore(options, log);
+  const { ephemeral = isInMemory } = options;
+  const setup = { ...options, clusterName: name, discover, create, ephemeral };
+  const discovery = resolveDiscovery({ ...setup, store: storeForChecks(options.store) });
+  const { handOverMs, node: resolved, isEphemeral } = discovery;
   const others = typeof discover === 'function' ? '' : ` at ${String(discover)}`;
-  const place = options.store === undefined ? (data ?? 'memory') : `a ${store.kind} store`;
+  const recovery = isInMemory ? '' : `. ${describeRecovery(discovery)}`;
   return {
     mode: 'replica',
-    description: `is one of the replicas${others}, with its data in ${place}`,
+    description: `is one of the replicas${others}, with its data in ${place}${recovery}`,
     isEphemeral,
     hasBackups: options.backups !== undefined,
     stop: { handOverMs, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     async open({ signal, hosts }) {
       const { startReplica } = await nodeCode.load();
-      const node = await startReplica({ ...setup, signal }).catch(withRemedyForScripts);
+      const node = await prepare()
+        .then((store) => startReplica({ ...setup, store, signal }))
+        .catch(withRemedyForScripts);
       hosts(node);
       return {
         ...node.route,

@@ -4,7 +4,12 @@ import { join } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { makeDirectory } from '../../log-store/directory.ts';
 import { lockDirectory } from '../../log-store/index.ts';
-import { holderFolder, writeHolder, type Holder } from '../../log-store/lock/holder-file.ts';
+import {
+  holderFolder,
+  readHolder,
+  writeHolder,
+  type Holder,
+} from '../../log-store/lock/holder-file.ts';
 import type { ServerHooks } from '../../server/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { StoreLock } from './shared-store.ts';
@@ -63,9 +68,16 @@ export class HolderLock {
     };
   }
 
-  /** Whether the holder has missed two heartbeats, so that its node does not run either. */
-  get isFrozen(): boolean {
-    return dateNow() - (this.#heartbeatAt() ?? Infinity) > HEARTBEAT_MARGIN_MS / 2;
+  /** Whether the holder's node does not run: it has missed two heartbeats, or opens the store. */
+  get isStalled(): boolean {
+    const heartbeatAt = this.#heartbeatAt();
+    if (heartbeatAt === undefined) return false;
+    return dateNow() - heartbeatAt > HEARTBEAT_MARGIN_MS / 2 || !readHolder(this.#data);
+  }
+
+  /** Returns the date until which a node has run here, if one has. `endDowntime` forgets it. */
+  servedUntil(): number | undefined {
+    return readHolder(this.#data) ? this.#heartbeatAt() : this.#lastStop()?.date;
   }
 
   #heartbeatAt(): number | undefined {
@@ -77,11 +89,16 @@ export class HolderLock {
    * lock would stay for as long as only short programs follow.
    */
   downtime(): Downtime {
+    const stop = this.#lastStop();
+    if (stop === undefined) return { ms: 0, sessions: [] };
+    return { ms: Math.max(0, Math.floor(dateNow() - stop.date)), sessions: stop.sessions };
+  }
+
+  #lastStop(): Stop | undefined {
     try {
-      const { date, sessions } = JSON.parse(readFileSync(this.#file('stopped'), 'utf8')) as Stop;
-      return { ms: Math.max(0, Math.floor(dateNow() - date)), sessions };
+      return JSON.parse(readFileSync(this.#file('stopped'), 'utf8')) as Stop;
     } catch {
-      return { ms: 0, sessions: [] };
+      return undefined;
     }
   }
 

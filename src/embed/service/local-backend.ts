@@ -3,9 +3,8 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { HoldfastError, MIB } from '../../base/index.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
-import { checkStoreKind, STORE_MARKER, STORE_NAMES } from '../../log-store/data-directory.ts';
 import { dataDirectoryError, makeDirectory } from '../../log-store/directory.ts';
-import { FileLogStore } from '../../log-store/index.ts';
+import type { LogStore } from '../../log-store/index.ts';
 import { projectData } from '../../log-store/lock/holder-file.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
@@ -13,6 +12,7 @@ import { nodeCode } from '../node-loader.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
+import { describeData, locationLog, storeForChecks } from './store-option.ts';
 import { isTest, signOfProduction } from './variables.ts';
 
 const ID = 'local';
@@ -27,22 +27,33 @@ export function asLocal(
 ): Backend {
   const { clusterName: name } = client;
   const { path, create, ...setup } = setupOf(name, options);
-  const { store } = setup;
-  const resolved = resolveOptions(setup);
+  const store = storeForChecks(options.store);
+  const resolved = resolveOptions({ ...setup, store });
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
+  const place = describeData(path, options.store);
   return {
     mode: 'local',
-    description: `shares the data in ${path} with the other processes of this machine`,
+    description: `shares the data in ${place} with the other processes of this machine`,
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     // In a reload that adds a secret, the holder without one is about to end.
     passing: ['wrong-certificate'],
     async open(events) {
       if (options.data === undefined) createInProject(path, log);
-      const { openLocal } = await nodeCode.load();
-      return await openLocal({ path, setup, resolved, createUntil, client, log }, events);
+      const { openLocal, ServiceStore } = await nodeCode.load();
+      // The tests' directory must not remember the store of the development server.
+      const isBorrowed =
+        isTest(process.env) && store === options.store && options.data === undefined;
+      const stores = isBorrowed
+        ? asGiven(store)
+        : new ServiceStore(path, options.store, locationLog(options, log));
+      return await openLocal({ path, setup, stores, resolved, createUntil, client, log }, events);
     },
   };
+}
+
+function asGiven(store: LogStore) {
+  return { check: async () => {}, reportPendingMove() {}, prepare: async () => store };
 }
 
 function setupOf(name: string, options: ServiceOptions) {
@@ -50,21 +61,14 @@ function setupOf(name: string, options: ServiceOptions) {
   const folder = isTest(process.env) ? `${name}.test` : name;
   const path =
     options.data === undefined ? join(projectData(process.argv[1]), folder) : resolve(options.data);
-  const { listen = ANY_PORT, store = storeIn(path), create = true } = options;
-  if (store.kind === 'memory') {
+  const { listen = ANY_PORT, store, create = true } = options;
+  if (Object(store).kind === 'memory') {
     const remedy = 'leave it out. Replicas use memory by default, and tests have testService';
     throw new HoldfastError('invalid-argument', `store: processes cannot share memory: ${remedy}`);
   }
   const settings = { ...SNAPSHOTS, ...options.settings };
   const peers = { [ID]: options.advertise ?? listen };
-  return { ...options, path, create, id: ID, clusterName: name, listen, peers, store, settings };
-}
-
-/** Takes a data directory of the command line, or the `path` of an existing `FileLogStore`. */
-export function storeIn(data: string): FileLogStore {
-  if (existsSync(join(data, STORE_MARKER))) return new FileLogStore({ path: data });
-  checkStoreKind(data, 'file');
-  return new FileLogStore({ path: join(data, STORE_NAMES.file) });
+  return { ...options, path, create, id: ID, clusterName: name, listen, peers, settings };
 }
 
 function createInProject(path: string, log: NodeLogger): void {

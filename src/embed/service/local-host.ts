@@ -9,6 +9,7 @@ import { systemEnvironment, type NodeLogger } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import { emptyRegistry } from '../../server/index.ts';
 import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
+import type { ServiceStore } from '../../stores/service-store.ts';
 import { openBackups } from '../open-backups.ts';
 import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
@@ -24,7 +25,11 @@ const HANDSHAKE_MS = 8_000;
 
 interface Local {
   readonly path: string;
-  readonly setup: RegistryNodeSetup & { clusterName: string; restore?: string | undefined };
+  readonly stores: Pick<ServiceStore, 'check' | 'prepare' | 'reportPendingMove'>;
+  readonly setup: Omit<RegistryNodeSetup, 'store'> & {
+    clusterName: string;
+    restore?: string | undefined;
+  };
   readonly resolved: ResolvedOptions;
   readonly createUntil: number;
   readonly client: ConnectSettings;
@@ -32,10 +37,12 @@ interface Local {
 }
 
 export async function openLocal(local: Local, events: BackendEvents): Promise<OpenBackend> {
-  const { path, setup, resolved, createUntil, client, log } = local;
+  const { path, setup, stores, resolved, createUntil, client, log } = local;
   const environment = systemEnvironment(log, true);
   const service = { name: setup.clusterName, hasSecret: setup.secret !== undefined };
   const lock = new HolderLock(path, service);
+  // A script may use a running holder, although it could not open the store itself.
+  if (events.isServer === true) await stores.check(lock.servedUntil());
   const backups = await openBackups(setup, resolved, environment);
   const host: SharedStoreHost = {
     ...service,
@@ -44,15 +51,16 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     maxInFlight: client.registry.maxInFlight,
     log: log.write,
     lock: () => lock.take(),
-    renewOffline: (sessions, ttlMs) => lock.isFrozen && noteRenewal(path, sessions, ttlMs),
+    renewOffline: (sessions, ttlMs) => lock.isStalled && noteRenewal(path, sessions, ttlMs),
     holder: () => readHolder(path),
     lacks: (status) => lacks(resolved, status),
     dial: ({ address, clusterId }, listener) =>
       endpointsOf(client, new ClusterPin(clusterId), HANDSHAKE_MS)(address, listener),
     async startNode(signal) {
+      const store = await stores.prepare(lock.servedUntil());
       const downtime = lock.downtime();
       const isRestored = await seedIfEmpty(
-        { ...setup, path, backups, createUntil, signal, downtimeMs: downtime.ms },
+        { ...setup, store, path, backups, createUntil, signal, downtimeMs: downtime.ms },
         environment,
       );
       lock.endDowntime();
@@ -61,7 +69,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
       const offlineRenewals = () => notedRenewals(path);
       const hooks = { downtime, offlineRenewals, environment, delaysMachines } as const;
       const { node, server } = await startWithParts(
-        { ...setup, signal, isBackground: true },
+        { ...setup, store, signal, isBackground: true },
         { backups, log, hooks },
       );
       const { leases } = server.registry.leaderSide;
@@ -72,7 +80,11 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
       return node;
     },
   };
-  return await (backups ? openWithBackups(host, events, backups) : openSharedStore(host, events));
+  const opened = await (backups
+    ? openWithBackups(host, events, backups)
+    : openSharedStore(host, events));
+  if (events.isServer === true && readHolder(path)?.pid !== process.pid) stores.reportPendingMove();
+  return opened;
 }
 
 /** See `SharedStoreHost.lacks`. */

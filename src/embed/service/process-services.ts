@@ -2,7 +2,7 @@
 import { isMainThread } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
 import { NodeLogger } from '../../node/index.ts';
-import { printToStderr, systemTimers } from '../../system/index.ts';
+import { systemTimers } from '../../system/index.ts';
 import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
@@ -13,6 +13,7 @@ import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
 import { Reloads, type Script } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
+import { locationLog } from './store-option.ts';
 import { isBuild, isTest, withVariables } from './variables.ts';
 
 /** Other copies of the package read this, so a later release may only add members. */
@@ -97,10 +98,7 @@ function processHost(
       );
       log.configure(chosen);
       const backend = backendOf(name, chosen, log);
-      const line = `${name} ${backend.description}`;
-      log.write('info', line);
-      // The default log leaves `info` out.
-      if (!chosen.log && log.newest('info') !== undefined) printToStderr(`holdfast: ${line}`);
+      locationLog(chosen, log)('info', `${name} ${backend.description}`);
       if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
       return backend;
     },
@@ -141,12 +139,16 @@ function warnIfNotStarted(service: Service, log: NodeLogger): void {
   void service.stopped.then(check);
 }
 
+/** JSON leaves out functions, which are new at each evaluation of a module. */
+function textOf(options: ServiceOptions, name: keyof ServiceOptions): string {
+  const value = options[name];
+  return name === 'store' && typeof value === 'object' ? 'an instance' : JSON.stringify(value);
+}
+
 function warnOfChanges(entry: Entry, options: ServiceOptions): void {
   const names = Object.keys({ ...entry.options, ...options }) as (keyof ServiceOptions)[];
-  // JSON leaves out functions, which are new at each evaluation of a module.
   const changed: string[] = names.filter(
-    (name) =>
-      name !== 'store' && JSON.stringify(entry.options[name]) !== JSON.stringify(options[name]),
+    (name) => textOf(entry.options, name) !== textOf(options, name),
   );
   const code = Object.values(options.machines ?? {})
     .map((definition) => String(Object(definition?.guest?.()).options?.apply))

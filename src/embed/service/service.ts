@@ -202,7 +202,7 @@ export class Service implements HoldfastService {
     for (let warnAtMs = -Infinity; ; await pause(RETRY.afterMs, environment, signal)) {
       try {
         checkNotAborted(signal);
-        return await backend.open({ signal, hosts: this.#hosts });
+        return await backend.open({ signal, isServer: this.isServer, hosts: this.#hosts });
       } catch (error) {
         const { code, message } = error as HoldfastError;
         if (!this.isServer || backend.passing?.includes(code) !== true) throw error;

@@ -247,7 +247,9 @@ class SharedStore implements OpenBackend {
     const fact = holder
       ? `process ${holder.pid} on ${holder.host} holds ${this.#host.path}, and does not respond`
       : `another process is still opening ${this.#host.path}`;
-    const causes = 'Is it blocked, or paused at a breakpoint? Containers need replicas';
+    const causes = holder
+      ? 'Is it blocked, or paused at a breakpoint? Containers need replicas'
+      : 'It may be loading or moving much data, or be paused';
     this.#host.log('warn', `${fact}, so calls wait. ${causes}`);
   }
 

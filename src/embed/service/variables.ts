@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { HoldfastError, parseAddresses, type LogLevel } from '../../base/index.ts';
+import type { StoreKind } from '../../log-store/data-directory.ts';
+import type { LogStore } from '../../log-store/index.ts';
 import { optionsOf } from '../../settings/options.ts';
 import { readVariables, warnOfIgnoredVariables } from '../../settings/service-variables.ts';
 import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
@@ -10,7 +12,10 @@ import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
 import { isLocalPreview } from '../vite.ts';
 import type { ServiceOptions, ServiceStatus } from './api.ts';
+import { describeInstance } from './store-option.ts';
 import { temporaryFolder } from './temporary-folder.ts';
+
+type Warn = (text: string) => void;
 
 /** A variable that each platform sets in the processes that it runs. */
 const PLATFORMS = {
@@ -40,7 +45,7 @@ function print(level: LogLevel, line: string): void {
 export function withVariables(
   given: ServiceOptions,
   variables: Variables,
-  warn: (text: string) => void = () => undefined,
+  warn: Warn = () => undefined,
 ): ServiceOptions {
   warnOfIgnoredVariables(variables, warn);
   const options = Object.fromEntries(Object.entries(given).filter(([, one]) => one !== undefined));
@@ -61,10 +66,32 @@ export function withVariables(
     const file = values['secret-file'];
     options['secret'] ??= secretFromVariables({ ...variables, HOLDFAST_SECRET_FILE: file });
   }
-  if (mode === undefined && isTest(variables) && !('store' in options)) {
-    options['data'] ??= temporaryFolder();
+  if (values.store !== undefined)
+    Object.assign(
+      options,
+      storeOption(values.store, mode === 'replica' && !('data' in options), warn),
+    );
+  if (mode !== 'client' && isTest(variables)) {
+    if (typeof given.store === 'object') warnOfTestStore(given.store, warn);
+    else if (mode === undefined) options['data'] ??= temporaryFolder();
   }
   return { insecure: false, ...options };
+}
+
+/** HOLDFAST_STORE may be set for `serve`, so a value that does not suit this process only warns. */
+function storeOption(kind: StoreKind, isInMemory: boolean, warn: Warn): ServiceOptions {
+  if (kind !== 'memory' && !isInMemory) return { store: kind };
+  if (kind !== 'memory' || !isInMemory) {
+    const rule = 'a replica without HOLDFAST_DATA uses memory, and any other process a disk';
+    warn(`HOLDFAST_STORE=${kind} has no effect: ${rule}`);
+  }
+  return {};
+}
+
+function warnOfTestStore(store: LogStore, warn: Warn): void {
+  if (store.kind === 'memory') return;
+  const remedy = 'give `store` a name or a function, with which tests get a temporary folder';
+  warn(`this test reads and changes the data in ${describeInstance(store)}: ${remedy}`);
 }
 
 /** Returns the mode that the options or the variables choose, if they choose one. */

@@ -3,6 +3,7 @@ import { optionNames, checkKnownOptions } from '../../base/index.ts';
 import { BackedLogStore } from '../backed-log-store.ts';
 import { BlockBackend } from '../block-backend.ts';
 import { storePath } from '../data-directory.ts';
+import { setLocation } from '../store-location.ts';
 import { FileMedium } from './file-medium.ts';
 
 export interface FileLogStoreOptions {
@@ -25,6 +26,8 @@ const NAMES = optionNames<FileLogStoreOptions>({ path: true });
 export class FileLogStore extends BackedLogStore {
   constructor(options: FileLogStoreOptions) {
     checkKnownOptions('FileLogStore', options, NAMES);
-    super(new BlockBackend(new FileMedium({ path: storePath(options.path, 'file') })));
+    const path = storePath(options.path, 'file');
+    super(new BlockBackend(new FileMedium({ path })));
+    setLocation(this, 'file', path);
   }
 }

@@ -3,7 +3,7 @@ import { HoldfastError } from '../../base/index.ts';
 import type { LogStore, RecoveredLog } from '../contract.ts';
 import { fillStore, notAsWritten, whileOpen } from './fill-store.ts';
 import { checkComplete, isBlank, markOf } from './incomplete.ts';
-import { contentIn, readContent, type StoreContent } from './store-content.ts';
+import { contentIn, readContent, sizeOf, type StoreContent } from './store-content.ts';
 
 /** The `newStoreId` for opening the source. A blank store with this id did not exist before. */
 const NOTHING_STORED = 'nothing was stored';
@@ -35,21 +35,28 @@ export async function copyLogStore(from: LogStore, to: LogStore): Promise<void> 
   throw new HoldfastError('data-directory', text);
 }
 
-/**
- * Like `copyLogStore`, but resolves to a remedy if `to` has other data. `whenCopied` runs once the
- * copy is complete and closed, while `from` is still open, so that no other process can use `from`
- * until it has finished.
- */
+/** These run while the source is open, so that no other process can use it meanwhile. */
+interface CopySteps {
+  /** Gets the size of the data before anything is written. */
+  readonly before?: (totalBytes: number) => void;
+  /** Gets the size of each part that is read for the copy. */
+  readonly progress?: (bytes: number) => void;
+  /** Runs once the copy is complete and closed. */
+  readonly after?: () => Promise<void>;
+}
+
+/** Like `copyLogStore`, but resolves to a remedy if `to` has other data. */
 export async function copyWhileOpen(
   from: LogStore,
   to: LogStore,
-  whenCopied?: () => void,
+  steps: CopySteps = {},
 ): Promise<string | undefined> {
   const outcome = await whileOpen(from, { newStoreId: NOTHING_STORED }, async (found) => {
     if (found.storeId === NOTHING_STORED && isBlank(found)) return NOTHING_STORED;
     checkComplete(found, `the ${from.kind} store to copy from`);
-    const remedy = await copyInto(from, found, to);
-    if (remedy === undefined) whenCopied?.();
+    steps.before?.(await sizeOf(from, found));
+    const remedy = await copyInto(from, found, to, steps);
+    if (remedy === undefined) await steps.after?.();
     return remedy;
   });
   if (outcome !== NOTHING_STORED) return outcome;
@@ -60,9 +67,9 @@ export async function copyWhileOpen(
 }
 
 /** Fills `to`, unless it has data. Resolves to a remedy if it is no copy of `from` afterwards. */
-async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore) {
+async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore, steps: CopySteps) {
   const { storeId, metadata } = found;
-  const content = (): StoreContent => contentIn(from, found);
+  const content = (): StoreContent => contentIn(from, found, steps.progress);
   const isFilled = await fillStore(to, { operation: 'copy', storeId, metadata, content });
   return await whileOpen(to, { newStoreId: storeId, newMetadata: markOf('copy') }, async (copy) => {
     const { term, votedFor } = copy.metadata;

@@ -1,11 +1,14 @@
 /** The data of a store as streams, and their digest, by which two stores are compared. */
 import { createHash, type Hash } from 'node:crypto';
 import type { Entry, LogIndex, LogStore, RecoveredLog, SnapshotMeta } from '../contract.ts';
+import { RECORD_OVERHEAD_BYTES } from '../entry-codec.ts';
 import { corruptDataError } from '../errors.ts';
 import { encodeSnapshotMeta } from '../record-codec.ts';
 import { contentOf } from '../snapshot-content.ts';
 
 const BATCH_BYTES = 1024 * 1024;
+
+type OnRead = (bytes: number) => void;
 
 /** A snapshot, and the entries after it in batches. Each stream can be read once. */
 export interface StoreContent {
@@ -15,20 +18,43 @@ export interface StoreContent {
 }
 
 /** Returns the content of an open store, for which `open` has returned `found`. */
-export function contentIn(store: LogStore, found: RecoveredLog): StoreContent {
-  return { snapshot: found.snapshot, chunks: chunksIn(store), batches: batchesIn(store, found) };
+export function contentIn(store: LogStore, found: RecoveredLog, onRead?: OnRead): StoreContent {
+  const chunks = chunksIn(store, onRead);
+  return { snapshot: found.snapshot, chunks, batches: batchesIn(store, found, onRead) };
 }
 
-async function* chunksIn(store: LogStore): AsyncGenerator<Uint8Array> {
+/** Returns the bytes of that content. */
+export async function sizeOf(store: LogStore, found: RecoveredLog): Promise<number> {
   const reader = await store.openSnapshot();
-  if (reader !== undefined) yield* contentOf(reader);
+  let bytes = reader?.size ?? 0;
+  await reader?.close();
+  for await (const entries of batchesIn(store, found)) bytes += bytesOf(entries);
+  return bytes;
 }
 
-async function* batchesIn(store: LogStore, found: RecoveredLog): AsyncGenerator<readonly Entry[]> {
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { data }) => sum + RECORD_OVERHEAD_BYTES + data.length, 0);
+}
+
+async function* chunksIn(store: LogStore, onRead?: OnRead): AsyncGenerator<Uint8Array> {
+  const reader = await store.openSnapshot();
+  if (reader === undefined) return;
+  for await (const chunk of contentOf(reader)) {
+    onRead?.(chunk.length);
+    yield chunk;
+  }
+}
+
+async function* batchesIn(
+  store: LogStore,
+  found: RecoveredLog,
+  onRead?: OnRead,
+): AsyncGenerator<readonly Entry[]> {
   let next = (found.snapshot?.index ?? 0) + 1;
   while (next <= found.lastIndex) {
     const entries = await store.slice(next as LogIndex, found.lastIndex, BATCH_BYTES);
     if (entries.length === 0) throw corruptDataError('entry', 'it is missing', next);
+    onRead?.(bytesOf(entries));
     yield entries;
     next += entries.length;
   }

@@ -6,6 +6,7 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { renameSync } from '../../system/rename.ts';
+import { SERVICE_FILES } from '../data-directory.ts';
 
 export interface Holder {
   readonly name: string;
@@ -36,7 +37,7 @@ function rootAbove(path: string): string | undefined {
 
 /** Returns the folder that the holder of a data directory locks. */
 export function holderFolder(data: string): string {
-  return join(data, 'holdfast-holder');
+  return join(data, SERVICE_FILES.holder);
 }
 
 const fileOf = (data: string): string => join(holderFolder(data), 'address');

@@ -4,7 +4,7 @@
  */
 import cluster from 'node:cluster';
 import { EventEmitter, once } from 'node:events';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast } from 'holdfast';
@@ -17,6 +17,7 @@ function note(type, value = '') {
 }
 
 const node = Holdfast.service('shop', {
+  store: existsSync('store') ? readFileSync('store', 'utf8') : undefined,
   log: (level, line) => console.log(level, line),
   // The long times keep a busy machine from failing a call or a session.
   registry: { requestTimeout: '1m', sessionTtl: '2m' },

@@ -110,7 +110,10 @@ export class Project implements AsyncDisposable {
   }
 
   /** Checks all writes and dates, and the locks of the living. Returns the number of writes. */
-  async check(living: readonly { pid: number }[]): Promise<number> {
+  async check(
+    living: readonly { pid: number }[],
+    open: () => Promise<HoldfastClient> = () => this.connect(),
+  ): Promise<number> {
     const dates = (): string[] => this.events('date').map(({ value }) => value);
     const before = dates().length;
     await this.untilWriting(living);
@@ -118,7 +121,7 @@ export class Project implements AsyncDisposable {
     const ran = dates();
     assert.deepEqual(ran, [...new Set(ran)], 'no date runs twice');
     const writes = this.events('wrote');
-    await using client = await this.connect();
+    await using client = await open();
     const versions = new Map<string, number>();
     for await (const { key, version } of client.registry.records({ prefix: 'key/' })) {
       versions.set(key, version);

@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { lockPath } from '../log-store/lock/path-lock.ts';
+import { lockPath } from './path-lock.ts';
 
 const NAME = 'holdfast.lock';
 

@@ -1,0 +1,225 @@
+/** Gives a process of a service the store of its data directory, as `store-plan.ts` decides. */
+import { randomUUID } from 'node:crypto';
+import { HoldfastError, messageOf, type LogLevel } from '../base/index.ts';
+import { DRIVERS, type DurableKind } from '../log-store/data-directory.ts';
+import { replaceFile } from '../log-store/directory.ts';
+import { whileOpen } from '../log-store/fill/fill-store.ts';
+import { isBlank, makeDirectory, type LogStore } from '../log-store/index.ts';
+import { locationOf, realPathOf, type StoreLocation } from '../log-store/store-location.ts';
+import { dateNow } from '../system/index.ts';
+import { loadKind, storeAt } from './built-in.ts';
+import {
+  currentStore,
+  customFolder,
+  describeStore,
+  exists,
+  isSameStore,
+  locationIn,
+  viewDirectory,
+  type DirectoryView,
+} from './directory-view.ts';
+import { cleanUpAfterMove, moveStore } from './move-store.ts';
+import {
+  builtInStore,
+  checkFunction,
+  checkGiven,
+  lossWarning,
+  planBuiltIn,
+  successorOf,
+} from './store-plan.ts';
+import { writeRecord, type KnownStore, type StoreRecord } from './store-record.ts';
+
+export type StoreOption = DurableKind | ((directory: string) => LogStore) | LogStore | undefined;
+
+const PROGRESS_EVERY_MS = 2_000;
+
+export class ServiceStore {
+  readonly #data: string;
+  readonly #option: StoreOption;
+  readonly #log: (level: LogLevel, line: string) => void;
+  readonly #startedAt = dateNow();
+
+  constructor(data: string, option: StoreOption, log: (level: LogLevel, line: string) => void) {
+    this.#data = data;
+    this.#option = option;
+    this.#log = log;
+  }
+
+  /**
+   * Throws what `prepare` would, as far as that is known while another process uses the store.
+   * A wrong deploy then fails at its start, and not when the last old process has ended.
+   * @param servedUntil the date until which a node has run on this directory, if one has
+   */
+  async check(servedUntil?: number): Promise<void> {
+    const option = this.#option;
+    const view = this.#view(servedUntil);
+    if (typeof option === 'function') return checkFunction(view);
+    if (typeof option === 'object') {
+      const given = knownAs(option);
+      if (given.path !== undefined) checkGiven(view, given, !exists(given));
+      return;
+    }
+    const { location } = planBuiltIn(view, option, this.#startedAt);
+    const current = builtInStore(view);
+    if (current !== undefined) await checkReadable(current);
+    await loadKind(location.kind);
+  }
+
+  /** Reports a move that has to wait, since another process uses the store. */
+  reportPendingMove(): void {
+    const option = this.#option;
+    if (typeof option !== 'string') return;
+    if (planBuiltIn(this.#view(), option, this.#startedAt).type !== 'move') return;
+    this.#log('info', `the data move to the ${option} store once the older processes have ended`);
+  }
+
+  /** Resolves to the closed store to run a node on, after moving the data if necessary. */
+  async prepare(servedUntil?: number): Promise<LogStore> {
+    const option = this.#option;
+    await cleanUpAfterMove(this.#data);
+    const view = this.#view(servedUntil);
+    const hadData = servedUntil !== undefined;
+    if (typeof option === 'function') {
+      checkFunction(view);
+      const store = storeOf(option, customFolder(this.#data));
+      return await this.#adopt(view, store, { ...knownAs(store), isFromFunction: true }, hadData);
+    }
+    if (typeof option !== 'object') return await this.#builtIn(view, option);
+    const given = knownAs(option);
+    const successor = successorOf(view, given);
+    if (successor === undefined) return await this.#adopt(view, option, given, hadData);
+    const fact = `the data have moved from ${given.path} to ${describeStore(successor)}`;
+    this.#log('warn', `${fact}, which this process uses: write \`store: '${successor.kind}'\``);
+    return await this.#builtIn(view, undefined);
+  }
+
+  async #builtIn(view: DirectoryView, named: DurableKind | undefined): Promise<LogStore> {
+    const { type, location, warning } = planBuiltIn(view, named, this.#startedAt);
+    const store = await storeAt(location);
+    if (warning !== undefined) this.#log('warn', warning);
+    const { kind, path } = currentStore(view) ?? location;
+    const isSettled = view.remembered === undefined && view.inside.length <= 1;
+    // Release 0.6.0 rejects other files in a directory that is a store itself, once it is emptied.
+    if (isSettled && path !== view.data && view.record.kind !== kind) this.#remember({ kind });
+    if (type === 'open') return store;
+    try {
+      await this.#move(location.kind);
+      return store;
+    } catch (error) {
+      return await this.#afterFailedMove(location.kind, error);
+    }
+  }
+
+  async #move(to: DurableKind): Promise<void> {
+    const beganAt = dateNow();
+    let reportedAt = beganAt;
+    const onProgress = (line: string): void => {
+      if (dateNow() - reportedAt < PROGRESS_EVERY_MS) return;
+      reportedAt = dateNow();
+      this.#log('info', `moving the data to the ${to} store: ${line}`);
+    };
+    const warn = (line: string): void => this.#log('warn', line);
+    const from = await moveStore({ data: realPathOf(this.#data), to, onProgress, warn });
+    if (from === undefined) return;
+    if (to === this.#option) this.#remember({ kind: to, chosenAt: this.#startedAt });
+    const stores = `from ${describeStore(from)} to ${describeStore(currentStore(this.#view())!)}`;
+    const advice = to === 'file' ? '' : `. A rollback also needs ${DRIVERS[to].name} now`;
+    const tookMs = Math.round(dateNow() - beganAt);
+    this.#log('info', `moved the data ${stores} in ${tookMs} ms${advice}`);
+  }
+
+  /** Goes on with the store that has the data. After a reload, no other process is left to. */
+  async #afterFailedMove(to: DurableKind, error: unknown): Promise<LogStore> {
+    const { type, location } = planBuiltIn(this.#view(), undefined, this.#startedAt);
+    if (type === 'move' || Object(error).code === 'data-in-use') throw error;
+    const fact = `the move to the ${to} store failed: ${messageOf(error)}`;
+    this.#log('error', `${fact}. This process uses ${describeStore(location)}`);
+    return await storeAt(location);
+  }
+
+  /** Makes a store of the program the directory's own. */
+  async #adopt(
+    view: DirectoryView,
+    store: LogStore,
+    given: KnownStore,
+    hadData: boolean,
+  ): Promise<LogStore> {
+    const isEmpty = given.path === undefined ? await opensBlank(store) : !exists(given);
+    const warning = checkGiven(view, given, isEmpty);
+    if (warning !== undefined) this.#log('warn', warning);
+    else if (isEmpty && hadData) this.#log('warn', lossWarning(view, given));
+
+    if (isSameOption(currentStore(view), given)) return store;
+    // A store that does not open must not replace the remembered one.
+    if (given.path !== undefined) await opensBlank(store);
+    const [first, second] = this.#view().inside;
+    const isShown = first !== undefined && second === undefined && isSameStore(first, given);
+    if (!isShown || view.record.store)
+      this.#remember({
+        store: isShown ? undefined : given,
+        movedFrom: undefined,
+        chosenAt: this.#startedAt,
+      });
+    const isCustom = given.isFromFunction === true && given.path === undefined;
+    if (isCustom && first === undefined) excludeFileStore(view.data);
+    return store;
+  }
+
+  /** A failure is only logged: the data are safe, and a full disk must not prevent the start. */
+  #remember(change: StoreRecord): void {
+    try {
+      writeRecord(this.#data, { ...this.#view().record, ...change });
+    } catch (error) {
+      this.#log('warn', `the data directory cannot remember its store: ${messageOf(error)}`);
+    }
+  }
+
+  #view(servedUntil?: number): DirectoryView {
+    const view = viewDirectory(realPathOf(this.#data), servedUntil);
+    // A choice from before the clock was set back would overrule every later one.
+    const isAhead = (view.record.chosenAt ?? 0) > dateNow();
+    return isAhead ? { ...view, record: { ...view.record, chosenAt: 0 } } : view;
+  }
+}
+
+/** Says why a program that names another store, or none, needs a driver. */
+async function checkReadable(store: StoreLocation): Promise<void> {
+  await loadKind(store.kind).catch((cause: unknown) => {
+    const text = `the data are in ${store.path}, and ${messageOf(cause)}`;
+    throw new HoldfastError('wrong-driver', text, { cause });
+  });
+}
+
+/** Release 0.6.0 reads no record. A file in place of its store keeps it from starting empty. */
+function excludeFileStore(data: string): void {
+  replaceFile(locationIn(data, 'file').path, 'The data of this service are in custom-store.\n');
+}
+
+function isSameOption(known: KnownStore | undefined, given: KnownStore): boolean {
+  if (known === undefined || !isSameStore(known, given)) return false;
+  return known.relativePath === given.relativePath && known.isFromFunction === given.isFromFunction;
+}
+
+function knownAs(store: LogStore): KnownStore {
+  const location = locationOf(store);
+  return location ? { ...location, path: realPathOf(location.path) } : { kind: store.kind };
+}
+
+function opensBlank(store: LogStore): Promise<boolean> {
+  return whileOpen(store, { newStoreId: randomUUID() }, async (found) => isBlank(found));
+}
+
+function storeOf(create: (directory: string) => LogStore, folder: string): LogStore {
+  makeDirectory(folder);
+  let store: LogStore;
+  try {
+    store = create(folder);
+  } catch (cause) {
+    const text = `the function \`store\` threw: ${messageOf(cause)}`;
+    throw new HoldfastError('invalid-argument', text, { cause });
+  }
+  if (typeof store?.open === 'function' && store.kind !== 'memory') return store;
+  const rule = 'must return a durable LogStore, and no promise';
+  const example = '(directory) => new MyStore(directory)';
+  throw new HoldfastError('invalid-argument', `the function \`store\` ${rule}: ${example}`);
+}
