@@ -61,7 +61,7 @@ export class MemberReader {
     }
     if (type.isTypeParameter()) return this.#below(checker.getConstraintOfTypeParameter(type));
     if (!type.isObjectType()) return [];
-    // Of an array, a promise or a map, only the content is ours.
+    // An array, a promise or a map adds only the members of its content.
     if (type.isTypeReference() && isForeign(type.getSymbol())) {
       return checker.getTypeArguments(type).flatMap((one) => this.#below(one));
     }
@@ -98,7 +98,7 @@ export class MemberReader {
 }
 
 function isListed(property: Symbol): boolean {
-  // Of what a type inherits from the language, only `await using` and `for await` are its choice.
+  // Members from the language are listed only if they enable `await using` or `for await`.
   if (isForeign(property)) return property.name.startsWith('__@async');
   return !UNLISTED.test(property.name);
 }

@@ -1,7 +1,8 @@
 /** Finds the node of a `Holdfast.service` whose processes share a store in this project. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
+import { namesIn } from '../log-store/directory.ts';
 import { holderFolder, projectData, readHolder } from '../log-store/lock/holder-file.ts';
 import { usageError } from './exit.ts';
 import { pathInVariable } from './paths.ts';
@@ -27,14 +28,6 @@ export function projectService(isRequired: boolean): (() => string[]) | undefine
   if (isRequired) throw new HoldfastError('connection-lost', text);
   if (all.length > 0) process.stderr.write(`holdfast: ${text}. Trying the default --endpoints\n`);
   return undefined;
-}
-
-function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
 }
 
 function addressesIn(data: string): string[] {

@@ -30,6 +30,15 @@ export function dataDirectoryError(path: string, error: unknown): HoldfastError 
 /** @deprecated Use `dataDirectoryError`. */
 export const unusablePlace: typeof dataDirectoryError = (...given) => dataDirectoryError(...given);
 
+/** Lists a folder. One that is missing or unreadable counts as empty. */
+export function namesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch {
+    return [];
+  }
+}
+
 /** Syncs a directory, which makes the names in it durable. */
 export function syncDirectory(path: string): void {
   const directory = openSync(path, 'r');

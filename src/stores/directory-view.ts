@@ -1,5 +1,5 @@
 /** Finds the stores of a data directory, without opening or changing any. */
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   STORE_MARKER,
@@ -7,7 +7,7 @@ import {
   storeKindsIn,
   type DurableKind,
 } from '../log-store/data-directory.ts';
-import { dataDirectoryError } from '../log-store/directory.ts';
+import { dataDirectoryError, namesIn } from '../log-store/directory.ts';
 import { markedKind, OWNER } from '../log-store/store-directory.ts';
 import type { StoreLocation } from '../log-store/store-location.ts';
 import { readRecord, type KnownStore, type StoreRecord } from './store-record.ts';
@@ -70,15 +70,6 @@ function showsOtherStore(
   const isOfStore = (name: string): boolean =>
     name.endsWith('-acknowledged') || existsSync(join(data, name, STORE_MARKER));
   return inside.length === 0 && namesIn(data).some(isOfStore);
-}
-
-/** A folder that cannot be read fails later, when a store is opened there. */
-function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
 }
 
 /** An open store keeps touching its owner file, and removes that when it closes. */
