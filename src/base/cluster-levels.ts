@@ -138,6 +138,8 @@ const FEATURES = {
   conditionalClose: 6,
   /** Locks have a reserve in a full state. */
   lockReserve: 6,
+  /** `keys.put` of a state machine leaves out undefined properties, as a client's put does. */
+  ordinaryValues: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -129,7 +129,7 @@ export class RegistryClient implements Registry {
     return getKey(this.#calls, key, options);
   }
 
-  put(key: Key, value: Value, options: PutOptions = {}): Promise<RegistryRecord> {
+  put(key: Key, value: Value | object, options: PutOptions = {}): Promise<RegistryRecord> {
     return putKey(this.#calls, key, value, options, this.#lockCalls);
   }
 
@@ -164,13 +164,13 @@ export class RegistryClient implements Registry {
   compareAndSwap(
     key: Key,
     expected: Expected,
-    value: Value,
+    value: Value | object,
     options: SwapOptions = {},
   ): Promise<SwapOutcome> {
     return compareAndSwap(this.#commit, key, expected, value, options);
   }
 
-  putIfAbsent(key: Key, value: Value, options: SwapOptions = {}): Promise<SwapOutcome> {
+  putIfAbsent(key: Key, value: Value | object, options: SwapOptions = {}): Promise<SwapOutcome> {
     return compareAndSwap(this.#commit, key, undefined, value, options);
   }
 

@@ -11,6 +11,7 @@ import {
 import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/index.ts';
 import type { ByteString, FencingToken, MachineCall } from '../registry/index.ts';
 import { checkJsonLimits, MAX_VALUE_DEPTH } from '../machine-state/json-limits.ts';
+import { encodeLegacyValue } from './legacy-values.ts';
 import type { OpenCommand } from './open-command.ts';
 import {
   addChange,
@@ -46,7 +47,7 @@ export interface CommandKeys {
    * Creates or replaces a key under one of the prefixes in `writes`. While the lock with the key's
    * name is held, the command must be sent in the lock holder's session.
    */
-  put(key: Key, value: Value, options?: CommandPutOptions): void;
+  put(key: Key, value: Value | object, options?: CommandPutOptions): void;
   /** Deletes a key under one of the prefixes in `writes`. */
   delete(key: Key): void;
   /** Throws `not-held` unless the lock is currently held with this fencing token. */
@@ -93,13 +94,14 @@ export class OpenKeys implements CommandKeys {
     return supports(registry.level, 'jsonLimits') ? withJsonLimits(record) : record;
   }
 
-  put(key: Key, value: Value, options: CommandPutOptions = {}): void {
+  put(key: Key, value: Value | object, options: CommandPutOptions = {}): void {
     checkKnownOptions('keys.put', options, PUT_OPTIONS);
     const { ttl, ephemeral = false } = options;
     const ttlMs = ttl === undefined ? 0 : parseTtl(ttl);
     const registry = this.#registry;
     const name = this.#writable(key);
-    const bytes = encodeValue(value);
+    const isOrdinary = supports(registry.level, 'ordinaryValues');
+    const bytes = isOrdinary ? encodeValue(value) : encodeLegacyValue(value);
     registry.change({ type: 'put', key: name, value: bytes, ttlMs, ephemeral });
     addChange(Change.key, hashOfText(name), mix(hashOfBytes(bytes), hashOfNumber(ttlMs)));
   }

@@ -151,7 +151,7 @@ test('[LOCK-115] a campaign with a value that cannot be stored never waits', asy
 test('[API-164] a map without rules rejects what JSON would leave out', async () => {
   const { time, registry } = harness();
   const map = await time.until(registry.map<unknown>('m'));
-  for (const value of [{ a: undefined }, { a: () => 1 }]) {
+  for (const value of [{ a: [undefined] }, { a: () => 1 }]) {
     const rejected = await failure(time.until(map.put('k', value as never)));
     assert.equal(rejected.code, 'invalid-value');
   }

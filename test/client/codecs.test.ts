@@ -85,9 +85,9 @@ test('[API-91] encoding and decoding reject what bytes, text or JSON cannot expr
     [() => codecs.json.decode(new Uint8Array([0xff])), /not UTF-8/],
     [() => codecs.json.decode(bytesOf('{')), /not JSON/],
     [() => codecs.json.encode(Number.NaN), /no JSON number/],
-    [() => codecs.json.encode({ a: undefined } as unknown as null), /'a' is undefined/],
-    [() => codecs.json.encode(new Date() as unknown as null), /no plain object but Date/],
-    [() => codecs.zod(z.any()).encode(new Map()), /no plain object but Map/],
+    [() => codecs.json.encode({ a: [undefined] } as unknown as null), /\[0\] is undefined/],
+    [() => codecs.json.encode(new Date() as unknown as null), /of the type Date/],
+    [() => codecs.zod(z.any()).encode(new Map()), /of the type Map/],
     [() => codecs.zod(z.any()).encode([undefined]), /undefined/],
   ];
   for (const [work, message] of cases) {

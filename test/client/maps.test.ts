@@ -267,7 +267,7 @@ test('[MAP-41] invalid options and keys are rejected, and nothing is sent', asyn
     ['invalid-argument', /1 to 255 bytes/, () => loose.map(7)],
     ['invalid-key', /half of a surrogate pair/, () => map.put('\ud800', 1)],
     ['invalid-key', /must be a string/, () => map.put(7 as unknown as string, 1)],
-    ['invalid-value', /NaN is no JSON number/, () => map.put('k', NaN)],
+    ['invalid-value', /NaN, which is no JSON number/, () => map.put('k', NaN)],
     ['invalid-argument', /initial or from/, () => map.subscribe({ initial: true, from: 1 })],
     ['invalid-argument', /whole number/, () => map.subscribe({ from: -1 })],
   ];

@@ -43,8 +43,8 @@ test('[API-2] [M8] invalid input is rejected with the rule', async () => {
   const rules: [promise: () => Promise<unknown>, code: string, rule: RegExp][] = [
     [() => registry.get(''), 'invalid-key', /key is '': a key is a string or Uint8Array of at/],
     [() => registry.put(null as unknown as string, 'v'), 'invalid-key', /key is null: a key is/],
-    [() => registry.put('k', Number.NaN), 'invalid-argument', /something JSON can say/],
-    [() => registry.put('k', { deep: [Infinity] }), 'invalid-argument', /JSON can say/],
+    [() => registry.put('k', Number.NaN), 'invalid-argument', /not JSON: it is NaN/],
+    [() => registry.put('k', { deep: [Infinity] }), 'invalid-argument', /\[0\] is Infinity/],
     [() => registry.put('k', undefined as unknown as string), 'invalid-argument', /is undefined/],
     [() => registry.put('\ud800', 'v'), 'invalid-key', /half of a surrogate pair has no UTF-8/],
     [() => registry.get('a\udc00b'), 'invalid-key', /half of a surrogate pair/],
@@ -71,14 +71,13 @@ test('[API-2] [M8] invalid input is rejected with the rule', async () => {
 test('[API-2] a value that JSON would alter or drop is rejected', async () => {
   const { time, registry } = harness();
   const falsified: [value: unknown, rule: RegExp][] = [
-    [new Map([[1, 2]]), /it is no plain object but Map/],
-    [{ seen: new Set([1]) }, /'seen' is no plain object but Set/],
-    [new Date(0), /it is no plain object but Date/],
-    [{ bytes: new Uint8Array(2) }, /'bytes' is no plain object but Uint8Array/],
-    [new ArrayBuffer(2), /it is no plain object but ArrayBuffer/],
-    [new URL('http://a/'), /it is no plain object/],
-    [{ gone: undefined }, /'gone' is undefined/],
-    [[undefined], /'0' is undefined/],
+    [new Map([[1, 2]]), /it is of the type Map/],
+    [{ seen: new Set([1]) }, /'seen' is of the type Set/],
+    [new Date(0), /it is of the type Date/],
+    [{ bytes: new Uint8Array(2) }, /'bytes' is of the type Uint8Array/],
+    [new ArrayBuffer(2), /it is of the type ArrayBuffer/],
+    [new URL('http://a/'), /it is of the type URL/],
+    [[undefined], /\[0\] is undefined/],
     [{ run: () => 1 }, /'run' is a function/],
     [() => 1, /it is function/],
     [1n, /BigInt/],

@@ -50,7 +50,7 @@ const keys: readonly Row[] = [
   ['put, long key', (r) => r.put(LONG_KEY, 'v'), 'too-large', /19 bytes.* 18 \(maxKeyBytes\)/],
   ['put, reserved key', (r) => r.put(RESERVED, 'v'), 'invalid-key', /reserved: keys that begin/],
   ['put, big value', (r) => r.put('k', BIG), 'too-large', /65 bytes.* 64 \(maxValueBytes\)/],
-  ['put, no JSON', (r) => r.put('k', [NaN]), 'invalid-argument', /something JSON can say/],
+  ['put, no JSON', (r) => r.put('k', [NaN]), 'invalid-argument', /not JSON: \[0\] is NaN/],
   ['put, ttl 0', (r) => r.put('k', 'v', { ttl: 0 }), 'invalid-argument', /ttl is 0/],
   ['put, long ttl', (r) => r.put('k', 'v', { ttl: '2m' }), 'invalid-argument', /\(maxTtlMs\)/],
   [

@@ -8,9 +8,18 @@ export type Key = string | Uint8Array;
 
 /**
  * A value to store. Bytes are stored unchanged and strings as UTF-8. Numbers, booleans, null,
- * arrays and plain objects are stored as JSON text.
+ * arrays and plain objects are stored as JSON text, without their undefined properties. What JSON
+ * would alter, such as a `Date`, a `Map` or `NaN`, is rejected with an error that names the field.
  */
 export type Value = Uint8Array | JsonValue;
+
+/**
+ * What a write accepts for values of the type `T`. If that covers all of JSON, it accepts any
+ * object too, since TypeScript does not count an `interface` as a `JsonValue`.
+ */
+export type Accepted<T> =
+  | T
+  | (((value: T) => void) extends (value: JsonValue) => void ? object : never);
 
 /** Any value that JSON can represent. */
 export type JsonValue =

@@ -57,7 +57,7 @@ export interface Leadership extends AsyncDisposable {
    * Replaces the value that this leader proclaims. Rejects with `not-held`, `locked` or
    * `session-expired` if the leadership has ended.
    */
-  proclaim(value: Value, options?: CallOptions): Promise<void>;
+  proclaim(value: Value | object, options?: CallOptions): Promise<void>;
   /** Gives up the leadership to the next candidate in the queue. Can be called repeatedly. */
   resign(options?: CallOptions): Promise<void>;
 }
@@ -86,7 +86,7 @@ export interface Election {
    * Waits to become the leader, then proclaims `value`. `try`, `wait` and `signal` work as in
    * `lock`. Opens a session for the campaign unless one is given.
    */
-  campaign(value: Value, options?: CampaignOptions): Promise<Leadership>;
+  campaign(value: Value | object, options?: CampaignOptions): Promise<Leadership>;
   /**
    * Campaigns, and calls `body` each time that this candidate is elected. It leads until the signal
    * of `body` aborts, even if `body` returns earlier. After a loss it waits for `body` to end, and
@@ -99,7 +99,7 @@ export interface Election {
    * In a service it campaigns only after `start`, and a later call for the same election replaces
    * it. A shutdown stops it at once, and gives `body` the `drainTimeout`.
    */
-  lead(value: Value, body: LeadFunction, options?: LeadOptions): Promise<void>;
+  lead(value: Value | object, body: LeadFunction, options?: LeadOptions): Promise<void>;
   /**
    * The current leader. Undefined when there is none, or when it has not proclaimed a value yet.
    */

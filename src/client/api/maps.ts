@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import type { ValueIssue } from '../../base/index.ts';
 import type { StandardSchema } from '../../base/standard-schema.ts';
-import type { CallOptions, Codec, JsonValue, Value } from './common.ts';
+import type { Accepted, CallOptions, Codec, JsonValue, Value } from './common.ts';
 import type { ReadOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SessionRef } from './sessions.ts';
 
@@ -161,7 +161,7 @@ export interface RegistryMap<Out, In = Out> extends AsyncDisposable {
    * `issues`, before anything is sent. Rejects with `too-large` if it exceeds the registry's
    * limits.
    */
-  put(key: string, value: In, options?: WriteOptions): Promise<MapEntry<Out>>;
+  put(key: string, value: Accepted<In>, options?: WriteOptions): Promise<MapEntry<Out>>;
   /** Removes an entry, and resolves to whether it existed. */
   remove(key: string, options?: WriteOptions): Promise<boolean>;
   /** The same as `remove`. */
@@ -208,7 +208,7 @@ export interface RawMap {
    * Puts an entry. A map with `prune: true` requires `session`, the session whose end removes the
    * entry.
    */
-  put(key: string, value: Value, options?: WriteOptions): Promise<RegistryRecord>;
+  put(key: string, value: Value | object, options?: WriteOptions): Promise<RegistryRecord>;
   /** Removes an entry, and resolves to whether it existed. */
   remove(key: string, options?: WriteOptions): Promise<boolean>;
   subscribe(options?: MapSubscribeOptions): MapSubscription<Uint8Array>;

@@ -80,7 +80,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * await registry.put('config/rate', '100', { ttl: '10m' });
    * await registry.put('users/7', { name: 'Ada', roles: ['admin'] });
    */
-  put(key: Key, value: Value, options?: PutOptions): Promise<RegistryRecord>;
+  put(key: Key, value: Value | object, options?: PutOptions): Promise<RegistryRecord>;
   /**
    * Deletes a key and resolves to its last record. Rejects with `locked` while another session
    * holds the lock with the key's name.
@@ -130,7 +130,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   compareAndSwap(
     key: Key,
     expected: Expected,
-    value: Value,
+    value: Value | object,
     options?: SwapOptions,
   ): Promise<SwapOutcome>;
   /**
@@ -138,7 +138,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * @example
    * const { swapped } = await registry.putIfAbsent('owners/3', 'node a', { ephemeral: true });
    */
-  putIfAbsent(key: Key, value: Value, options?: SwapOptions): Promise<SwapOutcome>;
+  putIfAbsent(key: Key, value: Value | object, options?: SwapOptions): Promise<SwapOutcome>;
   /**
    * Adds to an integer stored as decimal text, and resolves to the sum. An absent key counts as 0.
    * The key keeps its TTL and session. Rejects with `invalid-argument` if the value is not an

@@ -106,13 +106,13 @@ export interface Table {
    *   connect: { type: 'link', peer: session },
    * });
    */
-  store(key: Key, value: Value, options?: StoreOptions): Promise<StoreOutcome>;
+  store(key: Key, value: Value | object, options?: StoreOptions): Promise<StoreOutcome>;
   /** Stores an entry and creates an edge to it; the same as `store` with `connect`. */
   storeConnect(
     type: EdgeType,
     peer: Peer,
     key: Key,
-    value: Value,
+    value: Value | object,
     options?: WriteOptions,
   ): Promise<StoreOutcome>;
   /** Returns an entry, or undefined when there is none. */

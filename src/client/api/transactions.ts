@@ -109,7 +109,7 @@ export type Expected =
   | string
   | Uint8Array
   | { readonly modRevision: number }
-  | { readonly value: Value }
+  | { readonly value: Value | object }
   | undefined;
 /**
  * The result of a swap. `record` is the key after the swap; when nothing was swapped, it is the

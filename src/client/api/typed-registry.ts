@@ -1,6 +1,6 @@
 /** A registry for values of one type, which a codec converts to and from bytes. */
 
-import type { Key } from './common.ts';
+import type { Accepted, Key } from './common.ts';
 import type { GetOptions, ListOptions, PutOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SwapOptions } from './transactions.ts';
 import type {
@@ -66,17 +66,17 @@ export type TypedWatchEvent<T> =
 export interface TypedRegistry<T> {
   get(key: Key, options?: GetOptions): Promise<TypedRecord<T> | undefined>;
   /** Rejects with `invalid-value`, and sends nothing, if the codec cannot encode the value. */
-  put(key: Key, value: T, options?: PutOptions): Promise<TypedRecord<T>>;
+  put(key: Key, value: Accepted<T>, options?: PutOptions): Promise<TypedRecord<T>>;
   delete(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined>;
   list(options?: TypedListOptions): Promise<TypedPage<T>>;
   records(options?: Omit<TypedListOptions, 'after'>): AsyncIterable<TypedRecord<T>>;
   compareAndSwap(
     key: Key,
-    expected: TypedExpected<T>,
-    value: T,
+    expected: TypedExpected<Accepted<T>>,
+    value: Accepted<T>,
     options?: SwapOptions,
   ): Promise<TypedSwapOutcome<T>>;
-  putIfAbsent(key: Key, value: T, options?: SwapOptions): Promise<TypedSwapOutcome<T>>;
+  putIfAbsent(key: Key, value: Accepted<T>, options?: SwapOptions): Promise<TypedSwapOutcome<T>>;
   watch(options: WatchProgressOptions): Watch<TypedWatchEvent<T> | WatchProgress>;
   watch(options?: WatchOptions): Watch<TypedWatchEvent<T>>;
 }

@@ -52,7 +52,7 @@ export class RegistryElection implements Election {
     this.#name = typeof name === 'string' ? name : new Uint8Array(name);
   }
 
-  async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
+  async campaign(value: Value | object, options: CampaignOptions = {}): Promise<Leadership> {
     knownOptions('campaign', options);
     // Encode first: an invalid value fails before the wait, and the caller may reuse its buffers.
     const proclaimed = encodeValue(value);
@@ -76,7 +76,7 @@ export class RegistryElection implements Election {
     return leaderOf(await this.#registry.get(this.#name, options));
   }
 
-  async lead(value: Value, body: LeadFunction, options: LeadOptions = {}): Promise<void> {
+  async lead(value: Value | object, body: LeadFunction, options: LeadOptions = {}): Promise<void> {
     const key = encodeKey(this.#name, 'name');
     await this.#candidates.lead({ election: this, key }, value, body, options);
   }
@@ -122,7 +122,7 @@ class LeadershipHandle implements Leadership {
    * Checks the lock and writes the value in one transaction, so that a former leader cannot
    * proclaim.
    */
-  async proclaim(value: Value, options: CallOptions = {}): Promise<void> {
+  async proclaim(value: Value | object, options: CallOptions = {}): Promise<void> {
     this.#throwIfOver();
     const { session } = this;
     const { succeeded, revision } = await this.#registry

@@ -55,7 +55,7 @@ export class Candidates {
 
   async lead(
     { election, key }: { readonly election: Election; readonly key: string },
-    value: Value,
+    value: Value | object,
     body: LeadFunction,
     options: LeadOptions,
   ): Promise<void> {

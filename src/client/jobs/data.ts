@@ -40,6 +40,8 @@ export function withOutput<T>(
 const DATE_HINT =
   '. The schema checks JSON, where a Date is a string: use z.coerce.date() or the like';
 
+const SCHEMA_HINT = ', or give the queue a schema that accepts its JSON';
+
 const AS_GIVEN =
   'are stored as they were given, without the defaults of their schema and with the fields that ' +
   'it strips, since it does not accept the JSON of its output. Move its transforms to the handler';
@@ -111,13 +113,11 @@ function textOf(queue: string, value: unknown, hasSchema: boolean): string {
     if (value === undefined) return '';
     if (hasSchema) return JSON.stringify(value, rejectCollections) ?? jsonText(value);
     if (ArrayBuffer.isView(value)) throw new TypeError('it is binary data: use base64 text');
-    return jsonText(value, true);
+    return jsonText(value);
   } catch (cause) {
-    const why = messageOf(cause).replace(/is no plain object but (\w+)$/, (_, kind: string) => {
-      const what = kind === 'Object' ? 'an instance of a class' : `of the type ${kind}`;
-      return `is ${what}: convert it, or give the queue a schema that accepts its JSON`;
-    });
-    const text = `the data of a job of ${queue} is not JSON: ${why}`;
+    const why = messageOf(cause);
+    const hint = why.endsWith('convert it') ? SCHEMA_HINT : '';
+    const text = `the data of a job of ${queue} is not JSON: ${why}${hint}`;
     throw new HoldfastError('invalid-value', text, { cause });
   }
 }

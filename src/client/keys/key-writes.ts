@@ -38,7 +38,7 @@ interface KeyLocks {
 export function putKey(
   calls: RegistryCalls,
   key: Key,
-  value: Value,
+  value: Value | object,
   options: PutOptions,
   locks: KeyLocks,
 ): Promise<RegistryRecord> {

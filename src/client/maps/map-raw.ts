@@ -33,7 +33,11 @@ export class RawMapClient implements RawMap {
     }
   }
 
-  async put(key: string, value: Value, options: WriteOptions = {}): Promise<RegistryRecord> {
+  async put(
+    key: string,
+    value: Value | object,
+    options: WriteOptions = {},
+  ): Promise<RegistryRecord> {
     const bytes = encodeValue(value);
     return this.#entry(await this.#access.put(encodeMapKey(key), bytes, options, false));
   }

@@ -12,32 +12,20 @@ export type Decoded<T> = Checked<T>;
 
 const encoder = new TextEncoder();
 
-function jsonCodec(undefinedIsAbsent: boolean): Codec<unknown> {
-  return {
-    encode: (value) => {
-      try {
-        return encoder.encode(jsonText(value, undefinedIsAbsent));
-      } catch (cause) {
-        const why = ArrayBuffer.isView(value)
-          ? 'it is binary data: open the map with `codec: codecs.bytes`, or use base64 text'
-          : messageOf(cause);
-        throw new HoldfastError('invalid-value', `it cannot be stored as JSON: ${why}`, { cause });
-      }
-    },
-    decode: (bytes) => codecs.json.decode(bytes),
-  };
-}
-
-/**
- * The default codec of a map without a schema or validator. It rejects undefined properties, which
- * would be missing when the value is read.
- */
-const json = jsonCodec(false);
-/**
- * The default codec of a map with a schema or validator. It omits undefined properties, as schemas
- * with optional properties expect.
- */
-const jsonUnderRules = jsonCodec(true);
+/** The default codec of a map. */
+const json: Codec<unknown> = {
+  encode: (value) => {
+    try {
+      return encoder.encode(jsonText(value));
+    } catch (cause) {
+      const why = ArrayBuffer.isView(value)
+        ? 'it is binary data: open the map with `codec: codecs.bytes`, or use base64 text'
+        : messageOf(cause);
+      throw new HoldfastError('invalid-value', `it cannot be stored as JSON: ${why}`, { cause });
+    }
+  },
+  decode: (bytes) => codecs.json.decode(bytes),
+};
 
 /** Encodes, decodes and checks the values of one map. */
 export class MapValues<Out, In> {
@@ -50,8 +38,7 @@ export class MapValues<Out, In> {
   constructor({ schema, validate, codec }: ValueRules) {
     this.#schema = schema;
     this.#validate = validate as ((value: unknown) => unknown) | undefined;
-    const hasRules = schema !== undefined || validate !== undefined;
-    this.#codec = codec ?? (hasRules ? jsonUnderRules : json);
+    this.#codec = codec ?? json;
   }
 
   /**

@@ -61,7 +61,7 @@ export class TableHandle implements Table {
     this.#session = opened.session;
   }
 
-  async store(key: Key, value: Value, options: StoreOptions = {}): Promise<StoreOutcome> {
+  async store(key: Key, value: Value | object, options: StoreOptions = {}): Promise<StoreOutcome> {
     knownOptions('store', options);
     const { connect } = options;
     knownOptions('connect', connect);
@@ -92,7 +92,7 @@ export class TableHandle implements Table {
     type: EdgeType,
     peer: Peer,
     key: Key,
-    value: Value,
+    value: Value | object,
     options: WriteOptions = {},
   ): Promise<StoreOutcome> {
     return this.store(key, value, { ...options, connect: { type, peer } });

@@ -72,7 +72,7 @@ export const compare = {
   createRevision: (keys: Keys): Comparable<number> => ofNumber('createRevision', keys),
   modRevision: (keys: Keys): Comparable<number> => ofNumber('modRevision', keys),
   /** Compares the value, byte by byte. */
-  value: (keys: Keys): Comparable<Value> => {
+  value: (keys: Keys): Comparable<Value | object> => {
     const range = keyRange(keys);
     return comparable((operator, operand) => {
       return { ...range, target: 'value', operator, operand: encodeValue(operand) };

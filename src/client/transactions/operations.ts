@@ -69,7 +69,7 @@ function deleteRange(start: string, end: string | undefined): Operation<number> 
 /** Builds a put operation. Ignores options that concern only the call, such as `timeout`. */
 export function putOperation(
   key: Key,
-  value: Value,
+  value: Value | object,
   options: OperationPutOptions,
 ): Operation<RegistryRecord> {
   const ephemeral = options.ephemeral === true;
@@ -110,7 +110,11 @@ export function machineOperation(command: MachineCommand): Operation<Uint8Array>
  */
 export const op = {
   /** Creates or replaces a key. The result is the new record. */
-  put: (key: Key, value: Value, options: OperationPutOptions = {}): Operation<RegistryRecord> => {
+  put: (
+    key: Key,
+    value: Value | object,
+    options: OperationPutOptions = {},
+  ): Operation<RegistryRecord> => {
     knownOptions('op.put', options);
     return putOperation(key, value, options);
   },

@@ -12,7 +12,7 @@ export async function compareAndSwap(
   commit: Commit,
   key: Key,
   expected: Expected,
-  value: Value,
+  value: Value | object,
   options: SwapOptions,
 ): Promise<SwapOutcome> {
   knownOptions('swap', options);

@@ -15,7 +15,7 @@ interface Codecs {
   readonly text: Codec<string>;
   /**
    * JSON values. Text is stored as JSON too, in quotes, so that a value is read with the type it
-   * was put with.
+   * was put with. Properties that are `undefined` are omitted.
    */
   readonly json: Codec<JsonValue>;
   /**
@@ -75,9 +75,9 @@ export function readsJson(codec: { readonly decode: object }): boolean {
   return jsonDecoders.has(codec.decode);
 }
 
-function jsonBytes(value: unknown, undefinedIsAbsent: boolean): Uint8Array {
+function jsonBytes(value: unknown): Uint8Array {
   try {
-    return encoder.encode(jsonText(value, undefinedIsAbsent));
+    return encoder.encode(jsonText(value));
   } catch (cause) {
     throw invalid(`the value cannot be stored as JSON: ${reasonIn(cause)}`, cause);
   }
@@ -102,7 +102,7 @@ const textCodec: Codec<string> = {
 };
 
 const jsonCodec: Codec<JsonValue> = {
-  encode: (value) => jsonBytes(value, false),
+  encode: jsonBytes,
   // Everything that `JSON.parse` returns is a JSON value.
   decode: jsonDecoder((json) => json as JsonValue),
 };
@@ -128,13 +128,13 @@ function schemaCodec<T>(schema: AnySchema<T>): Codec<T> {
   const decode = jsonDecoder(parse);
   if (isZod4(schema)) {
     const unparse = (value: T): unknown => checked(() => checkedOf(z.safeEncode(schema, value)));
-    return { encode: (value) => jsonBytes(unparse(value), true), decode };
+    return { encode: (value) => jsonBytes(unparse(value)), decode };
   }
   const encode = (value: T): Uint8Array => {
-    const bytes = jsonBytes(parse(value), true);
+    const bytes = jsonBytes(parse(value));
     // Check that the value survives a round trip. Standard Schema cannot reverse a transform, so
     // the transform would run again on each read.
-    if (isDeepStrictEqual(jsonIn(jsonBytes(decode(bytes), true)), jsonIn(bytes))) return bytes;
+    if (isDeepStrictEqual(jsonIn(jsonBytes(decode(bytes))), jsonIn(bytes))) return bytes;
     const why = 'its transform changes a value again on each read';
     throw unusableSchema(new Error(`${why}. Remove the transform, or use \`z.codec\` of zod 4`));
   };

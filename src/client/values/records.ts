@@ -26,7 +26,6 @@ import { show } from './arguments.ts';
 import { readableFields } from './readable-json.ts';
 
 const KEY_RULE = 'a key is a string or Uint8Array of at least one byte';
-const VALUE_RULE = 'a value is a string, a Uint8Array, or something JSON can say';
 const SURROGATE_RULE = 'half of a surrogate pair has no UTF-8: give bytes as Uint8Array';
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** `ignoreBOM` keeps a leading U+FEFF in a key or value, which the decoder would otherwise drop. */
@@ -103,7 +102,7 @@ export function pageRange(options: {
  *
  * @throws HoldfastError `invalid-argument` for a value that UTF-8 or JSON would drop or alter
  */
-export function encodeValue(value: Value, what = 'value'): Uint8Array {
+export function encodeValue(value: Value | object, what = 'value'): Uint8Array {
   if (typeof value === 'string') {
     if (!LONE_SURROGATE.test(value)) return encoder.encode(value);
     throw new HoldfastError('invalid-argument', `${what}: ${SURROGATE_RULE}`);
@@ -113,7 +112,7 @@ export function encodeValue(value: Value, what = 'value'): Uint8Array {
     return encoder.encode(jsonText(value));
   } catch (cause) {
     const why = messageOf(cause);
-    throw new HoldfastError('invalid-argument', `${what}: ${VALUE_RULE} (${why})`, { cause });
+    throw new HoldfastError('invalid-argument', `${what} is not JSON: ${why}`, { cause });
   }
 }
 
