@@ -37,7 +37,8 @@ export function addImportCommand(program: Command): void {
       `
 A file has lines of "key TAB value", a JSON object with "key" and "value" on each line, one JSON
 array of them, or a table as spreadsheets save it (CSV or TSV). Begin a table with a header line
-that names the columns key and value; other columns are ignored.
+that names the columns key and value, and ttlMs for a TTL in milliseconds. Other columns and fields
+are left out, with a warning.
 
 Every put is retried across a change of leader. The last line gives the number of acknowledged puts;
 the exit code is 0 only if all were acknowledged. Otherwise run the import again: it puts the same

@@ -1,4 +1,5 @@
 /** Recognises the records of Consul and etcd, whose values are base64, by their fields. */
+import { leavingOut } from './left-out.ts';
 import { bad, recordOf, textOf, type Parsed } from './record.ts';
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -35,11 +36,13 @@ export function foreignRecord(object: JsonObject): Parsed | undefined {
   if (object['valueEncoding'] !== undefined) return undefined;
   if (OF_ETCD.some((name) => name in object)) return etcdRecord(object);
   if ('Key' in object && OF_CONSUL_API.some((name) => name in object)) {
-    return consulRecord(object['Key'], object['Value']);
+    const { Key, Value, ...unread } = object;
+    return consulRecord(Key, Value, unread);
   }
   const isExported = Object.keys(object).every((name) => EXPORTED.has(name));
   if (!isExported || !areFlags(object['flags'])) return undefined;
-  return consulRecord(object['key'], object['value']);
+  const { key, value, ...unread } = object;
+  return consulRecord(key, value, unread);
 }
 
 /**
@@ -51,18 +54,23 @@ function areFlags(flags: unknown): boolean {
   return typeof flags === 'number' || flags === null;
 }
 
-function consulRecord(key: unknown, value: unknown): Parsed {
+function consulRecord(key: unknown, value: unknown, unread: JsonObject): Parsed {
   const parsed = encodedRecord(key, undefined, value);
-  if (parsed.type !== 'bad') return parsed;
+  if (parsed.type !== 'bad') return leavingOut(parsed, fieldsSetIn(unread));
   return bad(
     `a record with "flags" is read as a Consul export, whose value must be base64; ${REMEDY}`,
   );
 }
 
-function etcdRecord({ key, value }: JsonObject): Parsed {
+function etcdRecord({ key, value, ...unread }: JsonObject): Parsed {
   const parsed = encodedRecord(key, BASE64, value);
-  if (parsed.type !== 'bad') return parsed;
+  if (parsed.type !== 'bad') return leavingOut(parsed, fieldsSetIn(unread));
   return bad(`this looks like an etcd export, whose key and value must be base64; ${REMEDY}`);
+}
+
+/** Consul and etcd write 0 for a field that is not set. */
+function fieldsSetIn(object: JsonObject): [string, unknown][] {
+  return Object.entries(object).filter(([, content]) => content !== 0 && content !== '0');
 }
 
 function encodedRecord(key: unknown, keyEncoding: string | undefined, value: unknown): Parsed {

@@ -1,6 +1,7 @@
 /** Detects the record format from the beginning of an input. */
 import { parse } from 'csv-parse/sync';
 import { usageError } from '../exit.ts';
+import { cellsOf, firstRowOf, isIncompleteHeader } from './first-row.ts';
 import { isComment, isSetting, NO_SETTINGS, preambleOf, type Preamble } from './headerless.ts';
 import { isJson } from './json-text.ts';
 import type { TrailingTabs } from './lines.ts';
@@ -120,6 +121,7 @@ function plainTable(delimiter: string, lines: readonly string[], skipLines: numb
 export function isPlainLine(line: string, isFirst: boolean): boolean {
   // A quote at the end of a key could be read as closing a quote from an earlier line.
   if (/^\{|^[^\t]*"\t|^[^\t]*\t.*\t$/s.test(line) || isSetting(line)) return false;
+  if (isFirst && isIncompleteHeader(firstRowOf(line).cells)) return false;
   const isTitle = isFirst && preambleOf([line, 'a\tb'], TAB).size > 0;
   return !isTitle && formatOf(line, true, undefined).type === 'lines';
 }
@@ -128,7 +130,7 @@ function headerIn(lines: readonly string[]): TableFormat | undefined {
   for (const [at, line] of lines.slice(0, HEADER_WITHIN_LINES).entries()) {
     if (/^\s*[{[]/.test(line)) return undefined;
     for (const delimiter of DELIMITERS) {
-      const cells = line.split(delimiter).map((cell) => cell.trim().replace(/^"(.*)"$/, '$1'));
+      const cells = cellsOf(line, delimiter);
       const columns = columnsOf(cells);
       if (columns === undefined) continue;
       const spaced = line.split(delimiter).every((cell, i) => i === 0 || cell.startsWith(' '));

@@ -8,9 +8,9 @@ const MAPPING = /^\s*(?:- )?[\p{L}\d_./-]+:\s/u;
 /**
  * Matches common headings of the key column. `VALUE_HEADING` does the same for the value column.
  */
-const KEY_HEADING =
+export const KEY_HEADING: RegExp =
   /^(?:keys?|name|setting|variable|parameter|property|path|schlüssel|clé|clave)$/i;
-const VALUE_HEADING = /^(?:values?|val|content|wert|valeur|valor)$/i;
+export const VALUE_HEADING: RegExp = /^(?:values?|val|content|wert|valeur|valor)$/i;
 
 const HEADER = 'the header line key,value';
 export const NO_SETTINGS: string =
@@ -72,7 +72,7 @@ function remedyFor(delimiter: string): string {
   return `put the header line ${header} above the first record`;
 }
 
-function unquoted(cell: string): string {
+export function unquoted(cell: string): string {
   return cell.trim().replace(/^"(.*)"$/, '$1');
 }
 

@@ -1,9 +1,11 @@
 /** Reads the input of an import: lines, JSON or tables, in the common text encodings. */
 import { unreachable } from '../../base/index.ts';
-import { formatOf, type Quotes } from './format.ts';
+import { checkFirstRow } from './first-row.ts';
+import { formatOf, type InputFormat, type Quotes } from './format.ts';
 import { withoutPreamble } from './headerless.ts';
 import { peek, utf8Chunks } from './input-text.ts';
 import { jsonTextRecords } from './json-text.ts';
+import { leftOutReporter } from './left-out.ts';
 import { lineRecords } from './lines.ts';
 import { bad, NOT_UTF8, textOf, type Numbered } from './record.ts';
 import { tableRecords } from './table.ts';
@@ -11,25 +13,39 @@ import { tableRecords } from './table.ts';
 export interface ReadOptions {
   readonly encoding?: string;
   readonly quotes?: Quotes;
-  /** Called with a warning when the input is ambiguous. */
+  /** Called with a warning when the input is ambiguous, or a column or field is left out. */
   readonly onWarning?: (text: string) => void;
 }
 
 /** @throws ExitError for an input that cannot be read at all */
 export async function* readRecords(
   input: AsyncIterable<Buffer>,
-  { encoding, quotes, onWarning }: ReadOptions,
+  { encoding, quotes, onWarning = () => undefined }: ReadOptions,
 ): AsyncGenerator<Numbered> {
   const { head, isAll, chunks } = await peek(utf8Chunks(input, encoding));
-  const format = formatOf(head.toString('utf8'), isAll, quotes);
+  const text = head.toString('utf8');
+  const format = formatOf(text, isAll, quotes);
+  const lacksHeader =
+    format.type === 'table' ? format.header === undefined : format.type === 'lines';
+  if (lacksHeader && quotes !== 'keep') checkFirstRow(text, onWarning);
+  if (format.type === 'lines' && format.ambiguousLine !== undefined) {
+    onWarning(keptQuotes(format.ambiguousLine));
+  }
+  const reportLeftOut = leftOutReporter(onWarning);
+  for await (const one of recordsIn(chunks, format)) {
+    reportLeftOut(one);
+    yield one;
+  }
+}
+
+function recordsIn(chunks: AsyncIterable<Buffer>, format: InputFormat): AsyncIterable<Numbered> {
   switch (format.type) {
     case 'lines':
-      if (format.ambiguousLine !== undefined) onWarning?.(keptQuotes(format.ambiguousLine));
-      return yield* withoutPreamble(lineRecords(chunks, format.trailingTabs), format.preamble);
+      return withoutPreamble(lineRecords(chunks, format.trailingTabs), format.preamble);
     case 'table':
-      return yield* withoutPreamble(tableRecords(chunks, format), format.preamble);
+      return withoutPreamble(tableRecords(chunks, format), format.preamble);
     case 'json':
-      return yield* wholeRecords(chunks);
+      return wholeRecords(chunks);
     default:
       return unreachable(format);
   }

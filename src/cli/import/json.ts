@@ -9,6 +9,7 @@ import {
   suggestsForeign,
   type JsonObject,
 } from './foreign.ts';
+import { leavingOut } from './left-out.ts';
 import { bad, recordOf, type Parsed } from './record.ts';
 
 /** Matches the strings and numbers in a JSON text. */
@@ -54,7 +55,7 @@ export class JsonRecords {
     const foreign = foreignRecord(object);
     this.#hasForeign ||= foreign !== undefined;
     if (foreign !== undefined) return foreign;
-    const { key, value, keyEncoding, valueEncoding, ttlMs } = object;
+    const { key, value, keyEncoding, valueEncoding, ttlMs, ...unread } = object;
     const mayBeForeign = this.#hasForeign || suggestsForeign(Object.keys(object), key);
     if (mayBeForeign && valueEncoding === undefined && isEncodedText(value)) {
       return bad(MAY_BE_ENCODED);
@@ -64,7 +65,8 @@ export class JsonRecords {
     }
     const isText = typeof value === 'string' || value === undefined;
     const text = isText ? value : restore(JSON.stringify(exact['value']));
-    return recordOf({ key, value: text, keyEncoding, valueEncoding, ttlMs });
+    const parsed = recordOf({ key, value: text, keyEncoding, valueEncoding, ttlMs });
+    return leavingOut(parsed, Object.entries(unread));
   }
 }
 

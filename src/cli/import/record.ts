@@ -9,7 +9,12 @@ export interface ImportRecord {
 }
 
 export type Parsed =
-  | { readonly type: 'record'; readonly record: ImportRecord }
+  | {
+      readonly type: 'record';
+      readonly record: ImportRecord;
+      /** The names of the columns or fields whose content the record lacks. */
+      readonly leftOut?: readonly string[];
+    }
   | { readonly type: 'blank' }
   | { readonly type: 'bad'; readonly reason: string };
 
@@ -47,14 +52,17 @@ export function recordOf(fields: Fields): Parsed {
   if (valueContent === undefined) return bad(`"valueEncoding" ${ONLY_BASE64}`);
   const record = { key: keyContent, value: valueContent };
   if (isAbsent(ttlMs)) return { type: 'record', record };
-  const left = Number(ttlMs);
+  if (typeof ttlMs === 'string' && /^\s*[1-9]\d{0,2}\.\d{3}\s*$/.test(ttlMs)) {
+    return bad(`the point in the "ttlMs" ${ttlMs} may separate thousands: write only digits`);
+  }
+  const left = typeof ttlMs === 'string' || typeof ttlMs === 'number' ? Number(ttlMs) : NaN;
   if (!(left > 0)) return bad('"ttlMs" has to be a number of milliseconds above zero');
   return { type: 'record', record: { ...record, ttlMs: Math.ceil(left) } };
 }
 
 const ONLY_BASE64 = 'is not "base64", or the text that it describes is not valid base64';
 
-function isAbsent(field: unknown): boolean {
+export function isAbsent(field: unknown): boolean {
   return field === undefined || field === null || field === '';
 }
 

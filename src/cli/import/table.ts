@@ -5,6 +5,7 @@
 import { parse, type CsvError } from 'csv-parse';
 import { suggestsForeign, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
 import { suspectKeyError, missingTabError, type Preamble } from './headerless.ts';
+import { leavingOut } from './left-out.ts';
 import {
   bad,
   NOT_UTF8,
@@ -116,11 +117,22 @@ function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: Tabl
   if (cell('value') === undefined && key.startsWith('```')) return bad(missingTabError(key));
   if (cell('value') === undefined)
     return bad('no value after the key: add one, or remove the line');
-  return recordOf({
+  const parsed = recordOf({
     key,
     value: cell('value'),
     keyEncoding: cell('keyEncoding'),
     valueEncoding: cell('valueEncoding'),
     ttlMs: cell('ttlMs'),
   });
+  const read = Object.values(columns);
+  const unread = texts.flatMap((text, at) =>
+    read.includes(at) ? [] : [[columnName(header ?? [], at), text?.trim()] as const],
+  );
+  return leavingOut(parsed, unread);
+}
+
+/** A column whose heading is empty or repeated is named by its position. */
+function columnName(header: readonly string[], at: number): string {
+  const name = header[at] ?? '';
+  return name !== '' && header.indexOf(name) === at ? name : `column ${at + 1}`;
 }
