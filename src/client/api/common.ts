@@ -13,14 +13,6 @@ export type Key = string | Uint8Array;
  */
 export type Value = Uint8Array | JsonValue;
 
-/**
- * What a write accepts for values of the type `T`. If that covers all of JSON, it accepts any
- * object too, since TypeScript does not count an `interface` as a `JsonValue`.
- */
-export type Accepted<T> =
-  | T
-  | (((value: T) => void) extends (value: JsonValue) => void ? object : never);
-
 /** Any value that JSON can represent. */
 export type JsonValue =
   | string

@@ -3,7 +3,8 @@
 import type { z } from 'zod';
 import type { ValueIssue } from '../../base/index.ts';
 import type { StandardSchema } from '../../base/standard-schema.ts';
-import type { Accepted, CallOptions, Codec, JsonValue, Value } from './common.ts';
+import type { Accepted } from './accepted.ts';
+import type { CallOptions, Codec, JsonValue, Value } from './common.ts';
 import type { ReadOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SessionRef } from './sessions.ts';
 

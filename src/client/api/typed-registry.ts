@@ -1,6 +1,7 @@
 /** A registry for values of one type, which a codec converts to and from bytes. */
 
-import type { Accepted, Key } from './common.ts';
+import type { Accepted } from './accepted.ts';
+import type { Key } from './common.ts';
 import type { GetOptions, ListOptions, PutOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SwapOptions } from './transactions.ts';
 import type {
