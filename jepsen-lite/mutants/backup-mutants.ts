@@ -25,8 +25,17 @@ export const backupMutants: readonly Mutant[] = [
     breaks: 'a cluster that begins from a backup grants locks that are still held',
     foundBy: 'one-holder',
     file: 'src/backups/restorer.js',
-    text: 'machine.beginHold(isFinal ? Infinity : silentMs)',
+    text: 'machine.beginHold(isFinal ? Infinity : silentMs, date)',
     replacement: 'machine.view',
+    workload: BACKUPS,
+  },
+  {
+    id: 'downtime-uncounted',
+    breaks: 'TTLs stand still while all replicas are stopped',
+    foundBy: 'keys-expire',
+    file: 'src/node/apply/downtime.js',
+    text: '!this.#needsDate || this.#found === undefined',
+    replacement: 'true',
     workload: BACKUPS,
   },
 ];

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { invariant } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { JobsMachine } from '../../src/jobs/index.ts';
-import type { LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
+import type { DatedState, LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
 import { ETCD_VERSION, type Channel, type ChannelEvents } from '../../src/protocol/index.ts';
 import {
   decodeQueryResponse,
@@ -23,7 +23,7 @@ import {
 } from '../../src/server/lifecycle/machine-options.ts';
 import { Maintenance } from '../../src/server/lifecycle/maintenance.ts';
 import { runTreeWork } from '../../src/server/lifecycle/hash-tree-scheduler.ts';
-import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
+import { datedState, WallClock } from '../../src/server/lifecycle/wall-clock.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 
 export const CLUSTER_NAME = 'simulated';
@@ -38,6 +38,8 @@ export interface Application {
    * Absent if the application has none.
    */
   notes?(incarnation: SimulatedProcess): LogNoteKeeper;
+  /** Lets the node of a replica count its downtime. */
+  readonly downtime?: DatedState;
   /** Hashes the application's state. Two hashes are equal if and only if the states are equal. */
   hash(): Promise<string>;
   /**
@@ -169,6 +171,7 @@ export function registryApplication(
     stateMachine: registry,
     registry: registry.view,
     notes: (incarnation) => new WallClock(() => incarnation.date(), registry),
+    downtime: datedState(registry),
     hash: () => {
       const hash = createHash('sha1');
       for (const chunk of registry.snapshotChunks()) hash.update(chunk);

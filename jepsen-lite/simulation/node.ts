@@ -108,6 +108,7 @@ export class SimulatedNode {
       address,
       peers,
       ...parts.replica,
+      downtime: parts.replica && application.downtime,
       store,
       transport: this.#transport,
       stateMachine: new ObservedMachine(application, parts.machine, newestLevel),

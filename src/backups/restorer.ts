@@ -100,7 +100,8 @@ export class Restorer {
       if (recentCrashes(backups, epoch ?? 0, dateOf(this.#context)) > 1)
         environment.log('error', CRASH_LOOP);
       const silentMs = state === 'silent' ? SILENT_MS : 0;
-      const { revision, time } = machine.beginHold(isFinal ? Infinity : silentMs);
+      const date = dateOf(this.#context);
+      const { revision, time } = machine.beginHold(isFinal ? Infinity : silentMs, date);
       // The bootstrap raises it to the date. This covers a clock that is behind.
       const index = Math.max(revision, file.index, backups[0]?.index ?? 0) + LOST_WRITES;
       // Clients may have followed a cluster that has left no good backup.

@@ -24,7 +24,7 @@ export interface CommandContext<E, C = never, V = never> extends ApplyContext {
   readonly index: number;
   /**
    * Cluster time in ms, for measuring durations. It is not a date: it counts from the cluster's
-   * bootstrap, and stands still during outages.
+   * bootstrap, and with fixed peers stands still during outages.
    */
   readonly time: number;
   /**

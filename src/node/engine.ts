@@ -17,6 +17,7 @@ import { EntryReader } from './disk/entry-reader.ts';
 import { EntrySkips } from './apply/entry-skips.ts';
 import { SkipSnapshot } from './apply/skip-snapshot.ts';
 import { CatchUp } from './apply/catch-up.ts';
+import { Downtime } from './apply/downtime.ts';
 import { LeaderCalls } from './calls/leader-calls.ts';
 import type { LeaderService } from './calls/leader-queue.ts';
 import { LeaderSideRunner } from './calls/leader-side-runner.ts';
@@ -84,6 +85,7 @@ export class Engine {
   readonly health: DiskHealth;
   readonly applier: Applier;
   readonly catchUp: CatchUp;
+  readonly downtime: Downtime | undefined;
   readonly earlierRuns: ReplayTarget;
   readonly entryReader: EntryReader;
   readonly proposals: Proposals;
@@ -123,7 +125,6 @@ export class Engine {
       raft,
       () => runtime.environment.now(),
       () => runtime.settings.electionTimeoutMs,
-      options.downtimeMs,
     );
     const isConnected = (id: NodeId): boolean => peers.connected(id) !== undefined;
     this.sender = this.#part(new PeerSender(transport, runtime, isConnected));
@@ -143,7 +144,8 @@ export class Engine {
     this.#part({ tick: () => this.#checkHeap() });
     this.capacity = this.#part(this.#createCapacity());
     this.delay = new CommitDelay(runtime, () => this.health.averageWriteMs);
-    this.reads = this.#part(new Reads(runtime, raft, unavailable));
+    this.downtime = this.#createDowntime();
+    this.reads = this.#part(new Reads(runtime, raft, unavailable, this.downtime));
     this.autopilot = this.#createAutopilot(stamp);
     const spares = this.autopilot?.spares.bind(this.autopilot);
     this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew, spares });
@@ -235,6 +237,13 @@ export class Engine {
     const { options, raft, peers } = this.context;
     if (options.autopilot === undefined) return undefined;
     return this.#part(new Autopilot(options, options.autopilot, raft, peers, stamp));
+  }
+
+  #createDowntime(): Downtime | undefined {
+    const { runtime, options } = this.context;
+    if (options.downtime === undefined) return undefined;
+    this.#part({ tick: () => this.clock.countOutage() });
+    return this.#part(new Downtime(runtime, options.downtime, options.store, this));
   }
 
   #checkHeap(): void {

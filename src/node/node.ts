@@ -148,7 +148,8 @@ class HoldfastNode implements RaftNode {
     } else {
       const deadline = this.#options.environment.now() + this.#timeoutMs(options);
       const isQuick = options?.isQuick === true;
-      engine.reads.add(consistency, done, deadline, this.clock.ticks, isQuick);
+      const kind = consistency === 'local' && options?.isBackup === true ? 'backup' : consistency;
+      engine.reads.add(kind, done, deadline, this.clock.ticks, isQuick);
     }
   }
 

@@ -127,7 +127,11 @@ function startEngine(
   const start = { ...recovered, metadata: withoutAgreement(recovered.metadata) };
   const settings = raftOptions(options, storeId, isNew, peers);
   const openingNote = notes && ((time: number): Uint8Array => noteAt(notes, raft, time));
-  const raft: Raft = new Raft({ ...settings, ...(openingNote && { openingNote }) }, start);
+  const openingTime = (): number => progress.engine?.downtime?.openingTime() ?? 0;
+  const raft: Raft = new Raft(
+    { ...settings, openingTime, ...(openingNote && { openingNote }) },
+    start,
+  );
   if (!isNew) {
     const lines = checkConfiguration(options, storeId, raft.membership);
     for (const line of lines) environment.log('warn', line);

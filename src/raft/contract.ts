@@ -71,6 +71,8 @@ export interface RaftOptions extends TickSettings {
    * timeout: see `told-promises.ts`.
    */
   readonly announcedPromises?: AnnouncedPromises;
+  /** Returns the least cluster time of a term that this node starts now. Default: 0. */
+  readonly openingTime?: () => number;
   /** Returns the data of the no-op entry that starts this node's term as leader. Default: empty. */
   readonly openingNote?: (time: number) => Uint8Array;
   /** Check invariants after every input; for tests and simulation. */

@@ -46,7 +46,7 @@ export function startLeading(core: Core): void {
   role.rounds.begin(core.tickCount);
   // Start the term at a cluster time after all earlier entries, so that entries of different terms
   // never share a time.
-  const time = Math.max(core.reachedTime, core.log.lastTime + 1);
+  const time = Math.max(core.reachedTime, core.log.lastTime + 1, core.options.openingTime?.() ?? 0);
   appendOwn(core, role, 'noop', core.options.openingNote?.(time) ?? NO_BYTES, time);
   core.announceRole();
   core.handover = undefined;

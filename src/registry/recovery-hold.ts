@@ -19,7 +19,7 @@ const CLAIMS_JOBS = /"count":[1-9]/;
 /** What a survivor has of its cluster. */
 export interface HeldState {
   readonly revision: number;
-  /** The cluster time of the last command. */
+  /** The cluster time at which the hold and the new cluster begin. */
   readonly time: number;
   /** The date of the last command; 0 if it is unknown. */
   readonly date: number;
@@ -30,10 +30,12 @@ export interface HeldState {
 /**
  * Adds the hold to a survivor's state or to a backup's, before a seed is made of it.
  * @param passedMs how long the lost cluster has been gone; Infinity if the state lacks no grant
+ * @param date the present date. The hold begins after the downtime, which would otherwise end it.
  */
-export function beginHold(state: RegistryState, passedMs = 0): HeldState {
+export function beginHold(state: RegistryState, passedMs = 0, date = 0): HeldState {
   const { store } = state;
-  const { revision, time } = store;
+  const { revision } = store;
+  const time = Math.max(store.time, state.dates.timeAt(date));
   // Waiters stay too: the writes that the survivor lacks may have granted them the lock.
   for (const { entry, session, terms } of Array.from(store.locks.queueEntries())) {
     const owner = store.sessions.get(session);
@@ -44,8 +46,10 @@ export function beginHold(state: RegistryState, passedMs = 0): HeldState {
     store.put({ key: entry.key, stored, session: NO_SESSION, expiresAt, node: '' });
   }
   // Those writes may have granted any other lock or job. A survivor without data knows no TTL.
-  const earlierMs = (store.find(HOLD_KEY)?.live?.expiresAt ?? 0) - time;
+  const earlierMs = (store.find(HOLD_KEY)?.live?.expiresAt ?? 0) - store.time;
   let holdMs = revision === 0 ? MAX_HOLD_MS : Math.max(MIN_HOLD_MS, earlierMs);
+  // If no command has followed an earlier hold, `earlierMs` includes the downtime before it.
+  holdMs = Math.min(holdMs, MAX_HOLD_MS);
   for (const { ttlMs, lease } of store.sessions.values()) {
     if (lease === undefined && ttlMs <= MAX_HOLD_MS) holdMs = Math.max(holdMs, ttlMs);
   }

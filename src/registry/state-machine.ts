@@ -7,6 +7,7 @@ import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { raiseLevel } from './level-upgrade.ts';
 import type { RegistryContext, RegistryOptions } from './node-contract.ts';
 import { runQuery } from './query.ts';
+import { REGISTRY } from './machine-digests.ts';
 import { beginHold, type HeldState } from './recovery-hold.ts';
 import { RegistryView } from './registry-view.ts';
 import { ResultPool } from './result-pool.ts';
@@ -151,6 +152,14 @@ export class RegistryStateMachine {
     return this.#current.state.dates;
   }
 
+  /** See `DatedState.hasOverdueAt` of the node. */
+  hasOverdueAt(time: number): boolean {
+    const { store, machines } = this.#current.state;
+    const isOverdue = store.time < time && store.expiry.nextAt <= time;
+    // A diverged registry expires nothing, and rejects reads of keys.
+    return isOverdue && !machines.digests.diverged.has(REGISTRY);
+  }
+
   /** See `StateMachine.levelRaised`. */
   levelRaised(level: number, { index, time }: RegistryContext): void {
     const state = this.#current.state;
@@ -228,8 +237,8 @@ export class RegistryStateMachine {
   }
 
   /** Prepares a survivor's state for `intoSeed`. No node may run on this machine. */
-  beginHold(passedMs?: number): HeldState {
-    return beginHold(this.#current.state, passedMs);
+  beginHold(passedMs?: number, date?: number): HeldState {
+    return beginHold(this.#current.state, passedMs, date);
   }
 
   /** Like `beginAt` for the own state, which it consumes. A copy might not fit into the heap. */

@@ -113,6 +113,8 @@ export interface PeerIdentity extends Credentials {
   readonly stateBudget?: StateBudget | undefined;
   /** A lower budget in the heap, which holds only while this process runs with a full one. */
   readonly heapCapBytes?: number | undefined;
+  /** The sender's wall clock, in ms since 1970. Only a node that counts downtime sends it. */
+  readonly date?: number | undefined;
   /** The log entries that the node is configured to skip; absent if there are none. */
   readonly skips?: SkipIdentity | undefined;
 }

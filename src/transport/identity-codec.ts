@@ -42,6 +42,7 @@ const Field = {
   givenSkips: 32,
   pendingSkips: 33,
   heapCap: 34,
+  date: 35,
 } as const;
 
 /** Encodes an identity in the format of `version`, the connection's protocol version. */
@@ -76,6 +77,8 @@ export function encodeIdentity(
     fields.text(Field.pendingSkips, skips.pending.join(','));
   }
   if (identity.heapCapBytes !== undefined) fields.number(Field.heapCap, identity.heapCapBytes);
+  if (identity.date !== undefined)
+    fields.number(Field.date, Math.max(0, Math.floor(identity.date)));
   return fields.finish();
 }
 
@@ -129,6 +132,7 @@ export function decodeIdentity(
     ...(fields.has(Field.stateHeapBytes) ? { stateBudget: readStateBudget(fields) } : {}),
     ...(fields.has(Field.givenSkips) ? { skips: readSkips(fields) } : {}),
     ...(fields.has(Field.heapCap) ? { heapCapBytes: fields.number(Field.heapCap) } : {}),
+    ...(fields.has(Field.date) ? { date: fields.number(Field.date) } : {}),
   };
 }
 

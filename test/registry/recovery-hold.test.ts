@@ -165,3 +165,15 @@ void test('[REPLICA-144] a seed that is made in place equals that of a copy', as
   const ofCopy = await joined(await machine.beginAt(RAISE, machine.snapshot()));
   assert.ok(ofCopy.equals(await joined(machine.intoSeed(RAISE))));
 });
+
+test('[SERVICE-32] the hold begins after the downtime, whatever the clock shows', () => {
+  const origin = 1_800_000_000_000;
+  for (const downMs of [3_600_000, -3_600_000]) {
+    const rig = after(cluster(), 1_000);
+    rig.machine.dates.note({ from: 0, origin });
+    const { time, holdMs } = rig.machine.beginHold(0, origin + rig.time + downMs);
+    assert.equal(time, rig.time + Math.max(0, downMs));
+    assert.equal(rig.machine.hasOverdueAt(time + holdMs - 1), false);
+    assert.equal(rig.machine.hasOverdueAt(time + holdMs), true);
+  }
+});

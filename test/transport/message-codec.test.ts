@@ -180,7 +180,7 @@ test('[NET-8] an identity comes out as it went in, and is malformed when cut', (
           ['queue', 1],
         ]),
       };
-      const whole = { ...identity, release, members: text, joinToken: text };
+      const whole = { ...identity, release, members: text, joinToken: text, date: 1.8e12 };
       const later = new FieldWriter().text(500, 'of a later release').finish();
       const fields = concat([encodeIdentity(whole), later]);
       assert.deepEqual(comparable(decodeIdentity(fields)), comparable(whole));

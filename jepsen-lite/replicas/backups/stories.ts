@@ -8,6 +8,8 @@ import type { StorageFault } from './storage.ts';
 const PROMPT_MS = 8_000;
 /** A backup may be this much older than its interval. */
 const LATE_MS = 4_000;
+/** Long enough for `keys-expire` to notice a TTL that has stood still. */
+const DOWNTIME_MS = 30_000;
 
 /** Gives a few of the next calls a fault. One of them at most gets no response. */
 function disturbStorage({ site: { dice }, storage, blue }: BackupStage): void {
@@ -99,6 +101,7 @@ function freezeOne({ blue: { fleet }, site: { dice, world } }: BackupStage): voi
 
 async function stop(stage: BackupStage): Promise<Group> {
   await stopAll(stage);
+  await stage.pass(DOWNTIME_MS);
   return await startAgain(stage);
 }
 
@@ -146,10 +149,17 @@ async function successors(stage: BackupStage): Promise<Group> {
   return stage.blue;
 }
 
-/** Each process starts again on its store, while others may still stop. */
+/** Each process restarts on its store: while others may still stop, and again after a downtime. */
 async function restart(stage: BackupStage): Promise<Group> {
+  const { orchestrator } = stage.blue;
   const haveEnded = signalAll(stage, stage.site.dice.pick([0, 300, 5_000]), true);
   await stage.must('stops-promptly', 'all end', haveEnded);
+  await stage.serves(stage.blue);
+  const pods = [...orchestrator.pods];
+  orchestrator.hold(pods, 'down');
+  for (const { process } of pods) process?.kill(false);
+  await stage.pass(DOWNTIME_MS);
+  orchestrator.hold(pods, undefined);
   await stage.serves(stage.blue);
   return await stage.site.dice.pick([stop, kill])(stage);
 }

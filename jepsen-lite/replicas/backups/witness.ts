@@ -1,9 +1,10 @@
-/** The clients of one cluster, which reach no other. They count, and hold two locks. */
+/** The clients of one cluster, which reach no other. They count, set TTLs and hold two locks. */
 import type { RegistryClient } from '../../../src/client/registry-client.ts';
 import { SimulatedProcess } from '../../simulation/process-clock.ts';
 import { ignore } from '../../simulation/unobserved.ts';
 import type { Fleet } from '../fleet.ts';
 import { ServiceLink } from '../service-link.ts';
+import { checkExpiringKeys } from './expiring-keys.ts';
 
 /** The default TTL of a session. */
 const TTL_MS = 15_000;
@@ -38,6 +39,7 @@ export class Witness {
     this.#link = new ServiceLink(fleet, this.#process, clusterId);
     this.#registry = this.#link.registry(TTL_MS);
     void this.#repeat(() => this.#write());
+    void this.#repeat(() => checkExpiringKeys(this.#registry, fleet));
     void this.#repeat(() => this.#hold('long', 3_600_000));
     void this.#repeat(() => this.#hold('short', 3_000));
   }

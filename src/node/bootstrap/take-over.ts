@@ -44,7 +44,10 @@ export interface Survivor {
   /** The state at the end of the log. */
   readonly machine: StateMachine & {
     /** Keeps locks and jobs from new holders for `holdMs`. Returns where the state had ended. */
-    beginHold(): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
+    beginHold(
+      passedMs: number,
+      date: number,
+    ): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
     /** Returns what `beginAt` would for this state. The machine is useless afterwards. */
     intoSeed(index: number): AsyncIterable<Uint8Array>;
   };
@@ -63,7 +66,7 @@ export async function beginSuccessor(
   environment: Environment,
 ): Promise<void> {
   const date = environment.date?.() ?? 0;
-  const { revision, time, date: keptDate, holdMs } = machine.beginHold();
+  const { revision, time, date: keptDate, holdMs } = machine.beginHold(0, date);
   const recovery = { date, keptRevision: revision, keptDate };
   const highest = Math.max(revision, old.lastIndex);
   const index = Math.max(Math.floor(date * 1_000), highest + LOST_WRITES) as LogIndex;

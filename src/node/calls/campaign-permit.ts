@@ -1,8 +1,11 @@
 /** Collects the reasons why this node must not lead. It may campaign only while there is none. */
 import type { Raft } from '../../raft/index.ts';
 
-/** The reasons to forbid a campaign: the disk, an operator, a stop, or a state to be restored. */
-type BlockReason = 'disk' | 'operator' | 'stop' | 'restore';
+/**
+ * The reasons to forbid a campaign: the disk, an operator, a stop, a state to be restored, or a
+ * downtime that is not known yet.
+ */
+type BlockReason = 'disk' | 'operator' | 'stop' | 'restore' | 'downtime';
 
 export class CampaignPermit {
   readonly #raft: Raft;

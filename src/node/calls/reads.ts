@@ -27,9 +27,15 @@ export type ReadDone = (error: HoldfastError | undefined) => void;
 /**
  * A read's consistency, or `leadership` for a query to the `LeaderSide`, which only needs
  * leadership confirmed. Unlike other reads, such queries are served while a command is partly
- * applied, since sessions must be renewed meanwhile.
+ * applied, since sessions must be renewed meanwhile. A `backup` is a local read that may include
+ * overdue keys.
  */
-type ReadKind = Consistency | 'leadership';
+type ReadKind = Consistency | 'leadership' | 'backup';
+
+/** See `Downtime.hasOverdue`. */
+interface Expiry {
+  readonly hasOverdue: boolean;
+}
 
 interface Reader {
   readonly kind: ReadKind;
@@ -62,6 +68,7 @@ export class Reads {
   readonly #runtime: Runtime;
   readonly #raft: ReadingCore;
   readonly #unavailable: UnavailableResult;
+  readonly #expiry: Expiry | undefined;
   readonly #clock: CallTiming;
   #queue: Reader[] = [];
   #barriers: Barrier[] = [];
@@ -80,7 +87,13 @@ export class Reads {
   #isQuickOver = false;
   #rejected: { readonly done: ReadDone; readonly error: HoldfastError }[] = [];
 
-  constructor(runtime: Runtime, raft: ReadingCore, unavailable: UnavailableResult) {
+  constructor(
+    runtime: Runtime,
+    raft: ReadingCore,
+    unavailable: UnavailableResult,
+    expiry?: Expiry,
+  ) {
+    this.#expiry = expiry;
     this.#runtime = runtime;
     this.#raft = raft;
     this.#unavailable = unavailable;
@@ -143,7 +156,7 @@ export class Reads {
    * Serves `local` reads, and `lease` reads while the lease holds; the others stay in the queue.
    */
   #serveCheap(now: number, applied: LogIndex | undefined): void {
-    if (this.#queue.every(({ kind }) => kind !== 'local' && kind !== 'lease')) return;
+    if (this.#queue.every(({ kind }) => kind === 'linearizable' || kind === 'leadership')) return;
     const { environment, settings } = this.#runtime;
     // The lease is measured in ticks, which were counted when this iteration began. After a stall
     // since then, it may have expired unnoticed.
@@ -155,6 +168,7 @@ export class Reads {
     const local: Reader[] = [];
     for (const reader of this.#queue) {
       if (reader.kind === 'local' && applied !== undefined) local.push(reader);
+      else if (reader.kind === 'backup' && applied !== undefined) this.#confirm(applied, [reader]);
       else if (reader.kind === 'lease' && leased !== undefined) leasing.push(reader);
       else rest.push(reader);
     }
@@ -204,7 +218,9 @@ export class Reads {
    */
   applied(index: LogIndex): void {
     if (this.#barriers.length === 0) return;
-    const ready = this.#barriers.filter((one) => one.index !== undefined && one.index <= index);
+    let ready = this.#barriers.filter((one) => one.index !== undefined && one.index <= index);
+    if (this.#expiry?.hasOverdue === true)
+      ready = ready.filter(({ readers }) => readers.every(({ kind }) => kind === 'backup'));
     if (ready.length === 0) return;
     this.#barriers = this.#barriers.filter((one) => !ready.includes(one));
     const slow = this.#serveEach(ready, (readers) => this.#serveQuick(readers));

@@ -120,6 +120,7 @@ export class OwnIdentity {
       stateBudget: this.#options.stateBudget,
       heapCapBytes: this.heap.announcedCap,
       skips: this.skips,
+      date: this.#options.downtime && this.#options.environment.date?.(),
     };
   }
 

@@ -51,6 +51,8 @@ export class Peers {
   readonly #isConnected = (id: NodeId): boolean => this.#connected.has(id);
   /** Each peer's memory budget for the state, as announced when it last connected. */
   readonly #budgets = new Map<NodeId, StateBudget>();
+  /** The offset of each connected peer's wall clock from this node's monotonic clock. */
+  readonly #dateOffsets = new Map<NodeId, number>();
   #announced = '';
   /** The cluster id last announced to peers; undefined before the first time. */
   #announcedClusterId: string | undefined;
@@ -128,6 +130,15 @@ export class Peers {
     return this.#promises.get(id);
   }
 
+  /** The latest date that most wall clocks have reached, of this node and its connected peers. */
+  get confirmedDate(): number {
+    const { environment } = this.#options;
+    const now = environment.now();
+    const others = Array.from(this.#dateOffsets.values(), (offset) => now + offset);
+    const dates = [environment.date?.() ?? 0, ...others].toSorted((a, b) => b - a);
+    return dates[majority(dates.length) - 1]!;
+  }
+
   get longestPromiseMs(): number {
     return Math.max(0, ...this.#promises.values());
   }
@@ -173,6 +184,8 @@ export class Peers {
     else this.#promises.set(peer.id, peer.start.promisedMs);
     if (peer.stateBudget === undefined) this.#budgets.delete(peer.id);
     else this.#budgets.set(peer.id, peer.stateBudget);
+    if (peer.date === undefined) this.#dateOffsets.delete(peer.id);
+    else this.#dateOffsets.set(peer.id, peer.date - this.#options.environment.now());
     this.#noteAlive(peer);
     this.#heardAt ??= this.#options.environment.now();
     this.#addresses.seen(peer.id, peer.address);
@@ -206,6 +219,7 @@ export class Peers {
   lost(id: NodeId): void {
     this.#connected.delete(id);
     this.#heard.delete(id);
+    this.#dateOffsets.delete(id);
     if (this.#connected.size === 0) this.#heardAt = undefined;
   }
 

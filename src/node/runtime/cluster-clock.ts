@@ -3,7 +3,7 @@ import type { LogIndex, Raft, Term } from '../../raft/index.ts';
 
 /**
  * A leader stamps each entry with cluster time. It advances while a node leads, and stands still
- * while none does:
+ * while none does, except in a service (see `countOutage` and `Downtime`):
  *
  *     a leads    put at 0 s ............ 7 s   the last heartbeat that b hears
  *     no leader                          7 s
@@ -17,7 +17,6 @@ export class ClusterClock {
   readonly #raft: Raft;
   readonly #now: () => number;
   readonly #longestMs: () => number;
-  readonly #downtimeMs: number;
   #time = 0;
   #countedAt = 0;
   /** The number of intervals that were not counted in full. */
@@ -31,10 +30,8 @@ export class ClusterClock {
   /**
    * @param longestMs returns the longest interval between two calls that is counted. A longer one
    * means that the node stalled or its clock jumped, and another node may have led.
-   * @param downtimeMs see `NodeOptions`
    */
-  constructor(raft: Raft, now: () => number, longestMs: () => number, downtimeMs = 0) {
-    this.#downtimeMs = downtimeMs;
+  constructor(raft: Raft, now: () => number, longestMs: () => number) {
     this.#raft = raft;
     this.#now = now;
     this.#longestMs = longestMs;
@@ -43,8 +40,7 @@ export class ClusterClock {
   /** Returns cluster time in whole ms. Only a leader calls this, at least once per tick. */
   stamp(): number {
     const { term, lastTime } = this.#raft;
-    const skippedMs = this.#ledTerm === undefined ? this.#downtimeMs : 0;
-    this.#count(this.#ledTerm === term ? undefined : lastTime + skippedMs);
+    this.#count(this.#ledTerm === term ? undefined : lastTime);
     this.#ledTerm = term;
     return Math.floor(this.#time);
   }
@@ -57,6 +53,12 @@ export class ClusterClock {
     this.#count(isSame ? undefined : lastTime);
     this.#lastIndex = lastIndex;
     this.#lastTerm = lastTerm;
+  }
+
+  /** Counts the time without a leader too, as a service does. Call it at every tick. */
+  countOutage(): void {
+    const hasTime = this.#ledTerm !== undefined || this.#lastIndex !== undefined;
+    if (hasTime && this.#raft.role !== 'leader') this.#count(undefined);
   }
 
   /**

@@ -92,6 +92,17 @@ export interface LogNoteKeeper {
   read(note: Uint8Array, time: number, index: number): void;
 }
 
+/** What a node needs to know of the state in order to count downtime. */
+export interface DatedState {
+  /**
+   * Returns the cluster time of a date, by a leader's note or else by the last one that was
+   * applied; 0 without any.
+   */
+  timeAt(date: number, note: Uint8Array | undefined): number;
+  /** Whether reads may still show something that a command of this cluster time would expire. */
+  hasOverdueAt(time: number): boolean;
+}
+
 /** The time in which no other node can be elected, in one term that this node leads. */
 export interface LeaderLease {
   /** 0 or less without a lease; Infinity for the only voter. Valid only while it is watched. */
@@ -113,8 +124,8 @@ export interface NodeOptions {
   readonly peers: ReadonlyMap<NodeId, string>;
   /** The cluster to join, if it is known: the node then joins no other. */
   readonly joins?: JoinedCluster | undefined;
-  /** For a sole member: how long it has not run. Cluster time advances by that when it leads. */
-  readonly downtimeMs?: number | undefined;
+  /** With it, cluster time counts outages, as in a service. By default it stands still in them. */
+  readonly downtime?: DatedState | undefined;
   /**
    * Makes new machines and versions wait for `levelDelayMs` also in a cluster of one, and with
    * `always` also in a new cluster. So a service can roll a bad release back.
@@ -203,6 +214,8 @@ export interface ProposeOptions extends CallOptions {
 export interface ReadOptions extends CallOptions {
   /** The query usually takes a few microseconds, so it runs before slower ones. Absent: false. */
   readonly isQuick?: boolean;
+  /** A local backup needs no leader to expire what is overdue; see `DatedState`. */
+  readonly isBackup?: boolean;
 }
 
 /** The release of a member, as far as known; undefined while it is not connected. */

@@ -42,6 +42,11 @@ export class LeaderDates {
     return this.#spans.at(-1)?.origin ?? 0;
   }
 
+  /** The cluster time of a date, if no outage has stopped it since; 0 if no clock is recorded. */
+  timeAt(date: number): number {
+    return this.#spans.length === 0 ? 0 : Math.floor(date) - this.origin;
+  }
+
   /** Records a leader's clock offset. Every replica must call this at the same log position. */
   note({ from, origin }: DatedSpan): void {
     const right = this.#spans.findLastIndex((span) => span.origin <= origin + FAR_AHEAD_MS);

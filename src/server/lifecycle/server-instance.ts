@@ -34,7 +34,7 @@ import type { ResolvedOptions, ServerOptions, ServerTls } from './server-options
 import { nodeBudgets } from './state-budget.ts';
 import { trackConnections } from './track-connections.ts';
 import { runTreeWork } from './hash-tree-scheduler.ts';
-import { WallClock } from './wall-clock.ts';
+import { datedState, WallClock } from './wall-clock.ts';
 
 /** Hooks and shared parts from the server's owner, used by every instance of its node. */
 export interface ServerHooks {
@@ -54,8 +54,8 @@ export interface ServerHooks {
   /** Replaces the system's environment, and logs to `log` too. */
   readonly environment?: Environment;
   /**
-   * For the only node of a cluster: how long it has not run, which then counts for TTLs, and the
-   * ms that sessions had left before, as far as they are known.
+   * For the only node of a cluster: how long it has not run, which then counts for sessions, and
+   * the ms that they had left before, as far as they are known.
    */
   readonly downtime?: Downtime;
   /** See `SessionLeases.offlineRenewals`. */
@@ -122,7 +122,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     peers,
     joins,
     delaysMachines: hooks.delaysMachines,
-    downtimeMs: hooks.downtime?.ms,
+    downtime: (hooks.replica ?? hooks.downtime) && datedState(registry),
     store: options.store,
     transport,
     stateMachine: registry,

@@ -1,6 +1,6 @@
 /** Converts cluster time to dates, using the dates that leaders have recorded in the log. */
 import { ByteReader, ByteWriter } from '../../base/index.ts';
-import type { Environment, LogNoteKeeper } from '../../node/index.ts';
+import type { DatedState, Environment, LogNoteKeeper } from '../../node/index.ts';
 import type { ClockStep, LeaderDates, RegistryStateMachine } from '../../registry/index.ts';
 import { ObservedDates } from './observed-dates.ts';
 
@@ -64,14 +64,28 @@ export class WallClock implements LogNoteKeeper {
   }
 
   read(note: Uint8Array, time: number): void {
-    const reader = new ByteReader(note);
-    this.#registry.dates.note({ from: time, origin: reader.varint() });
-    reader.end();
+    this.#registry.dates.note({ from: time, origin: originIn(note) });
   }
 
   #originAt(time: number): number {
     return Math.max(0, Math.floor(this.#date() - time));
   }
+}
+
+function originIn(note: Uint8Array): number {
+  const reader = new ByteReader(note);
+  const origin = reader.varint();
+  reader.end();
+  return origin;
+}
+
+/** Returns the option `downtime` for the node of this registry. */
+export function datedState(registry: RegistryStateMachine): DatedState {
+  return {
+    timeAt: (date, note) =>
+      note === undefined ? registry.dates.timeAt(date) : Math.floor(date) - originIn(note),
+    hasOverdueAt: (time) => registry.hasOverdueAt(time),
+  };
 }
 
 /** What `replayStore` needs to replay into a registry, which a recovery then begins with. */

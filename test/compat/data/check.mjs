@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 // Comes before `holdfast`, since it sets the clock.
-import { expected, fixture } from './recording.mjs';
+import { expected, fixture, setDate } from './recording.mjs';
 import { Holdfast, inspectBackup, restoreBackup } from 'holdfast';
 import { SqliteLogStore } from 'holdfast/adapters/sqlite';
 import { checkers, readHistory, simulate } from 'holdfast/jepsen-lite';
@@ -21,7 +21,7 @@ import { checkFromEtcd } from './from-etcd.mjs';
 import { checkJobs, checkJobsBackup } from './jobs.mjs';
 import { readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
-import { checkRecovered } from './recovered.mjs';
+import { checkHoldHasEnded, checkRecovered } from './recovered.mjs';
 import { checkReplicas } from './replicas.mjs';
 import { checkFinalBackup, checkService } from './services.mjs';
 import { checkShared, checkSharedBackup } from './shared-clusters.mjs';
@@ -202,7 +202,12 @@ if (expected.services !== undefined) {
   await check('the final backup', () => checkFinalBackup(directory, stopped));
 }
 if (expected.recovered !== undefined) {
+  // Replicas count their downtime, and the hold lasts a minute.
+  const later = Date.now();
+  setDate(expected.recovered.recovery.date);
   await check('a recovered cluster', () => checkRecovered(directory, expected.recovered));
+  setDate(later);
+  await check('the end of its hold', () => checkHoldHasEnded(directory));
 }
 await check('the history and the replay file', checkRun);
 finish();

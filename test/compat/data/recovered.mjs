@@ -62,3 +62,15 @@ export async function checkRecovered(directory, state) {
     await node.stop();
   }
 }
+
+export async function checkHoldHasEnded(directory) {
+  const [listen] = await claimAddresses(1);
+  const node = await start(directory, listen, [listen], false);
+  try {
+    equal(await node.registry.get('ephemeral', { consistency: 'local' }), undefined);
+    ok(await node.registry.get('plain'));
+    ok(await node.registry.lock('free', { try: true }));
+  } finally {
+    await node.stop();
+  }
+}

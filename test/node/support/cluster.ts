@@ -59,7 +59,10 @@ export interface Call {
   results: number;
 }
 
-export interface StartOverrides extends Pick<NodeOptions, 'newestLevel' | 'holdLevel'> {
+export interface StartOverrides extends Pick<
+  NodeOptions,
+  'newestLevel' | 'holdLevel' | 'notes' | 'downtime'
+> {
   readonly address?: string;
   readonly clusterName?: string;
   /** The node's id where that is not its name, as of a process on a copied disk. */
@@ -135,6 +138,8 @@ export class Cluster {
       address,
       peers,
       joins: overrides.joins,
+      notes: overrides.notes,
+      downtime: overrides.downtime,
       isObserved: () => this.#options.isObserved?.(name) ?? true,
       store: new DiskStore(this.disk(name), this.world, life),
       transport,
