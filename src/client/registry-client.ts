@@ -70,7 +70,7 @@ import type { ClientEnvironment } from './time/environment.ts';
 import { commitThrough } from './transactions/commit.ts';
 import { compareAndSwap, deletePrefix, increment } from './transactions/shortcuts.ts';
 import { type Commit, transaction } from './transactions/transaction.ts';
-import { encodeKey, withOwnPrefix } from './values/records.ts';
+import { encodeKey, withOwnBounds } from './values/records.ts';
 import type { RegistrySettings } from './values/settings.ts';
 import { CodecRegistry } from './values/typed-registry.ts';
 import { watch } from './watches/open-watch.ts';
@@ -149,8 +149,8 @@ export class RegistryClient implements Registry {
     return listKeys(this.#calls, options);
   }
 
-  records(options: Omit<ListOptions, 'after'> = {}): AsyncGenerator<RegistryRecord> {
-    return allRecords((page) => this.list(page), withOwnPrefix(options));
+  records(options: ListOptions = {}): AsyncGenerator<RegistryRecord> {
+    return allRecords((page) => this.list(page), withOwnBounds(options));
   }
 
   count(options: CountOptions = {}): Promise<number> {

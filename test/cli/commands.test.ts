@@ -82,6 +82,8 @@ test('[CLI-3] list prints keys under a prefix in order, in every format', async 
   for (const key of ['list/b', 'list/a', 'listless']) await ok('put', key, `of ${key}`);
   assert.equal(await ok('list', 'list/'), 'list/a\tof list/a\nlist/b\tof list/b\n');
   assert.equal(await ok('list', 'list/', '--limit', '1', '--keys-only'), 'list/a\n');
+  const latest = ['--descending', '--limit', '1', '--keys-only'];
+  assert.equal(await ok('list', 'list', '--end', 'listless', ...latest), 'list/b\n');
   const json: { key: string }[] = JSON.parse(await ok('list', 'list/', '-w', 'json'));
   assert.deepEqual(
     json.map((record) => record.key),

@@ -238,7 +238,7 @@ test('[API-82] a list can be sorted and filtered', async () => {
   assert.match((await failure(run(sorted))).message, /requires key order/);
   const odd = registry.list({ sortBy: 'colour' as 'key' });
   assert.match((await failure(run(odd))).message, /sortBy is 'colour'/);
-  const everything = registry.records({ descending: true })[Symbol.asyncIterator]();
+  const everything = registry.records({ sortBy: 'value' })[Symbol.asyncIterator]();
   assert.match((await failure(run(everything.next()))).message, /key order/);
 });
 

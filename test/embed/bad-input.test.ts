@@ -88,7 +88,7 @@ const ranges: readonly Row[] = [
   ['list, limit below 0', (r) => r.list({ limit: -1 }), 'invalid-argument', /limit is -1/],
   [
     'list, after, sorted',
-    (r) => r.list({ after: 'k', descending: true }),
+    (r) => r.list({ after: 'k', sortBy: 'value' }),
     'invalid-argument',
     /aft/,
   ],

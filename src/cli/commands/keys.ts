@@ -200,6 +200,8 @@ function addList(program: Command): void {
     .alias('ls')
     .description('print keys and values under a prefix, in key order, as of one revision')
     .option('--limit <count>', 'print at most this many')
+    .option('--end <key>', 'only keys below this one')
+    .option('--descending', 'print the last key first')
     .option('--keys-only', 'print keys without values')
     .option('--count', 'print only the number of keys')
     .option('--consistency <level>', CONSISTENCIES.join(', '), 'linearizable')
@@ -208,18 +210,29 @@ function addList(program: Command): void {
       examples('holdfast list config/ -w table', 'holdfast list users/ --keys-only --limit 10'),
     )
     .action(async (prefix: string | undefined, options, command: Command) => {
-      const limit = options.limit === undefined ? Infinity : numberOption('--limit', options.limit);
+      const limit =
+        options.limit === undefined ? {} : { limit: numberOption('--limit', options.limit) };
+      const descending = options.descending === true;
       const consistency = consistencyOption(options.consistency);
       const keysOnly = options.keysOnly === true;
       await withClient(command, async ({ client, options: { format } }) => {
-        const wanted = prefix === undefined ? {} : { prefix };
+        const wanted = {
+          prefix: prefix ?? '',
+          ...(options.end === undefined ? {} : { end: options.end }),
+        };
         if (options.count === true) {
           const count = await client.registry.count({ ...wanted, consistency });
           printResult(format, { count }, String(count));
           return;
         }
-        const records = client.registry.records({ ...wanted, consistency, keysOnly });
-        await printList(format, firstOf(records, limit), keysOnly ? KEYS : LISTED);
+        const records = client.registry.records({
+          ...wanted,
+          ...limit,
+          consistency,
+          keysOnly,
+          descending,
+        });
+        await printList(format, records, keysOnly ? KEYS : LISTED);
       });
     });
 }
@@ -227,14 +240,6 @@ function addList(program: Command): void {
 /** The layout of `list`. In JSON too, each record has its own line. */
 const LISTED: ListLayout<RegistryRecord> = { ...RECORDS, separator: ',\n ' };
 const KEYS: ListLayout<RegistryRecord> = { ...LISTED, lines: ({ key }) => [[key]] };
-
-async function* firstOf<Item>(items: AsyncIterable<Item>, limit: number): AsyncGenerator<Item> {
-  let count = 0;
-  for await (const item of items) {
-    if (++count > limit) return;
-    yield item;
-  }
-}
 
 export function addKeyCommands(program: Command): void {
   addPut(program);

@@ -49,6 +49,8 @@ export interface GetOptions extends ReadOptions {
 export interface CountOptions extends GetOptions {
   /** Only keys that begin with this prefix; all keys by default. */
   readonly prefix?: Key;
+  /** Only keys below this one, which is excluded. It is the upper bound also with `descending`. */
+  readonly end?: Key;
   /** Only keys last changed at this revision or later. */
   readonly minModRevision?: number;
   /**
@@ -70,13 +72,17 @@ export interface ListOptions extends CountOptions {
   readonly limit?: number;
   /** Return records with empty values. */
   readonly keysOnly?: boolean;
-  /** Start after this key: pass the last key of the previous page. Works in key order only. */
+  /**
+   * Start after this key, or with `descending` below it: pass the last key of the previous page.
+   * Works only when sorting by key.
+   */
   readonly after?: Key;
   /**
    * The field to sort by, `key` by default. Ties are in key order. `limit` is applied after
    * sorting.
    */
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
+  /** Reverses the order. When sorting by key, the node reads only the keys of the page. */
   readonly descending?: boolean;
 }
 

@@ -100,7 +100,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * @example
    * for await (const record of registry.records({ prefix: 'users/' })) console.log(record.key);
    */
-  records(options?: Omit<ListOptions, 'after'>): AsyncIterable<RegistryRecord>;
+  records(options?: ListOptions): AsyncIterable<RegistryRecord>;
   /** Counts the keys under a prefix without transferring them. */
   count(options?: CountOptions): Promise<number>;
 

@@ -70,7 +70,7 @@ export interface TypedRegistry<T> {
   put(key: Key, value: Accepted<T>, options?: PutOptions): Promise<TypedRecord<T>>;
   delete(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined>;
   list(options?: TypedListOptions): Promise<TypedPage<T>>;
-  records(options?: Omit<TypedListOptions, 'after'>): AsyncIterable<TypedRecord<T>>;
+  records(options?: TypedListOptions): AsyncIterable<TypedRecord<T>>;
   compareAndSwap(
     key: Key,
     expected: TypedExpected<Accepted<T>>,

@@ -45,9 +45,8 @@ export function listQuery(options: ListOptions): RangeQuery {
     const message = `sortBy is '${sortBy}': ${[...SORTS].join(', ')}`;
     throw new HoldfastError('invalid-argument', message);
   }
-  if (options.after !== undefined && (sortBy !== 'key' || descending)) {
-    const rule =
-      '"after" requires key order, ascending: omit "after", or sort the result of records()';
+  if (options.after !== undefined && sortBy !== 'key') {
+    const rule = '"after" requires key order: omit "after", or sort the result of records()';
     throw new HoldfastError('invalid-argument', rule);
   }
   const plain: RangeQuery = {

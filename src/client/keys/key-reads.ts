@@ -70,12 +70,12 @@ export async function countKeys(calls: RegistryCalls, options: CountOptions): Pr
   return countAll(query, (part) => calls.query(part, consistencyOf(options), deadline));
 }
 
-/** Reads all pages of a list, in key order and as of one revision. */
+/** Reads all pages of a list, in key order or its reverse, and as of one revision. */
 export async function* allRecords(
   list: (options: ListOptions) => Promise<ListPage>,
-  options: Omit<ListOptions, 'after'>,
+  options: ListOptions,
 ): AsyncGenerator<RegistryRecord> {
-  if ((options.sortBy ?? 'key') !== 'key' || options.descending === true) {
+  if ((options.sortBy ?? 'key') !== 'key') {
     const rule = 'records() always yields in key order: use list() to sort one page';
     throw new HoldfastError('invalid-argument', rule);
   }
@@ -91,7 +91,7 @@ export async function* allRecords(
       yield record;
     }
     const last = page.records.at(-1);
-    if (!page.more || last === undefined) return;
+    if (left === 0 || !page.more || last === undefined) return;
     const limit = left === Infinity ? {} : { limit: left };
     page = await list({ ...options, ...limit, revision, after: last.keyBytes });
   }

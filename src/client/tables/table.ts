@@ -10,7 +10,7 @@ import {
 } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { consistencyOf, sessionIdOf, wholeNumber } from '../values/arguments.ts';
-import { encodeKey, encodePrefix, encodeValue, textOf, withOwnPrefix } from '../values/records.ts';
+import { encodeKey, encodePrefix, encodeValue, textOf, withOwnBounds } from '../values/records.ts';
 import type { NoticeConsumers } from './notices.ts';
 import {
   checkEdgeType,
@@ -109,7 +109,7 @@ export class TableHandle implements Table {
   }
 
   entries(options: EntriesOptions = {}): AsyncGenerator<RegistryRecord, void, undefined> {
-    return this.#entries(withOwnPrefix(options));
+    return this.#entries(withOwnBounds(options));
   }
 
   async *#entries(options: EntriesOptions): AsyncGenerator<RegistryRecord, void, undefined> {

@@ -50,6 +50,7 @@ const get: Names<GetOptions> = { ...read, revision: true };
 const count: Names<CountOptions> = {
   ...get,
   prefix: true,
+  end: true,
   minModRevision: true,
   maxModRevision: true,
   minCreateRevision: true,

@@ -60,12 +60,22 @@ export function encodePrefix(prefix: Key | undefined): ByteString {
   return encodeKey(prefix, 'prefix');
 }
 
-/** Copies a byte prefix for calls that read lazily, so that the caller may reuse its buffer. */
-export function withOwnPrefix<Options extends { readonly prefix?: Key }>(
-  options: Options,
-): Options {
-  const { prefix } = options;
-  return isBytes(prefix) ? { ...options, prefix: new Uint8Array(prefix) } : options;
+/** Copies byte bounds for calls that read lazily, so that the caller may reuse its buffers. */
+export function withOwnBounds<Options extends PageBounds>(options: Options): Options {
+  let own = options;
+  for (const name of ['prefix', 'after', 'end'] as const) {
+    const bound = options[name];
+    if (isBytes(bound)) own = { ...own, [name]: new Uint8Array(bound) };
+  }
+  return own;
+}
+
+/** The options that choose the keys of a page; see `ListOptions`. */
+interface PageBounds {
+  readonly prefix?: Key | undefined;
+  readonly after?: Key | undefined;
+  readonly end?: Key | undefined;
+  readonly descending?: boolean | undefined;
 }
 
 interface KeyBounds {
@@ -84,16 +94,22 @@ export function prefixRange(prefix: Key | undefined): KeyBounds {
     : { start, end: prefixEnd(start) };
 }
 
-/** Returns the range of keys with a prefix that come after the key `after`, if it is given. */
-export function pageRange(options: {
-  readonly prefix?: Key | undefined;
-  readonly after?: Key | undefined;
-}): KeyBounds {
-  const { start: first, end } = prefixRange(options.prefix);
-  const after = options.after === undefined ? '' : `${encodeKey(options.after, 'after')}\0`;
-  const start = after > first ? after : first;
-  // If `after` lies beyond the prefix, clamp `start` to `end`, which gives an empty range.
-  return { start: end !== undefined && start > end ? end : start, end };
+/** Returns the range of keys with a prefix that lie below `end`, and follow `after`. */
+export function pageRange(options: PageBounds): KeyBounds {
+  let { start, end } = prefixRange(options.prefix);
+  if (options.end !== undefined) end = lowerEnd(end, encodeKey(options.end, 'end'));
+  if (options.after !== undefined) {
+    const after = encodeKey(options.after, 'after');
+    if (options.descending === true) end = lowerEnd(end, after);
+    else if (after >= start) start = `${after}\0`;
+  }
+  // If the bounds cross, clamp `start` to `end`, which gives an empty range.
+  return { start: lowerEnd(end, start), end };
+}
+
+/** An undefined end lies above all keys. */
+function lowerEnd(end: ByteString | undefined, key: ByteString): ByteString {
+  return end !== undefined && end < key ? end : key;
 }
 
 /**

@@ -88,7 +88,7 @@ export class CodecRegistry<T> implements TypedRegistry<T> {
     return { records: records.map(this.#typed), revision, more };
   }
 
-  records(options?: Omit<TypedListOptions, 'after'>): AsyncGenerator<TypedRecord<T>> {
+  records(options?: TypedListOptions): AsyncGenerator<TypedRecord<T>> {
     return this.#records(this.#registry.records(options));
   }
 
