@@ -138,6 +138,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'adapters/sqlite',
   ],
   'adapters/sqlite': ['src/base', 'src/raft', 'src/log-store'],
+  'adapters/express': ['src/base', 'src/system', 'src/client'],
   'adapters/s3': ['src/base', 'src/backups'],
   'adapters/level': ['src/base', 'src/raft', 'src/log-store'],
 };

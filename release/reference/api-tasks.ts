@@ -43,6 +43,7 @@ const TASKS: Readonly<Record<string, RegExp>> = {
   'Run transactions': /^src\/.*transactions/,
   'Watch changes, and read history': /api\/(watches|history)/,
   'Share maps and tables': /api\/(maps|tables|notices)|table-types/,
+  'Share logins and rate limits': /^adapters\/express/,
   'Handle errors': /base\/error/,
   'Write a state machine': /^src\/.*(machine|timer-record|leader-side)/,
   'Manage users and permissions': /api\/access|rights-types/,

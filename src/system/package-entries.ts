@@ -8,4 +8,6 @@ export const PACKAGE_ENTRIES: Readonly<Record<string, string>> = {
   sqlite: 'adapters/sqlite/index.js',
   level: 'adapters/level/index.js',
   s3: 'adapters/s3/index.js',
+  'express-session': 'adapters/express/session.js',
+  'express-rate-limit': 'adapters/express/rate-limit.js',
 };

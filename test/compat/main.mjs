@@ -45,6 +45,7 @@ const parts = [
   ['api/locks', 'api/locks.mjs'],
   ['api/services', 'api/services.mjs'],
   ['api/secrets-and-backups', 'api/secrets-and-backups.mjs'],
+  ['api/express', 'api/express.mjs'],
   ['api/holds', 'api/holds.mjs'],
   ['api/job-defaults', 'api/job-defaults.mjs'],
   ['api/machines', 'api/machines.mjs'],

@@ -12,6 +12,7 @@ declare const client: import('holdfast/client').HoldfastClient;
 declare const registry: import('holdfast').Registry;
 declare module 'pg';
 declare module 'express';
+declare module 'express-*';
 declare module 'hono';
 declare module '@hono/*';
 declare module '@nestjs/*';

@@ -12,6 +12,8 @@ const entries = [
   '/adapters/sqlite',
   '/adapters/level',
   '/adapters/s3',
+  '/adapters/express-session',
+  '/adapters/express-rate-limit',
 ];
 const membersOf = (value) => {
   if (typeof value === 'function' && value.prototype !== undefined) {

@@ -1,0 +1,231 @@
+/**
+ * `npm run test:adapters [-- --quick] [--verbose]`: runs the manual's listings for Express and Keyv
+ * with the packed package, and with the real packages from the npm registry.
+ */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { after, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { blocksOf } from '../../dist/test/docs/pages.js';
+import { freePorts, freeRange } from '../../dist/test/support/ports.js';
+import { until } from '../../dist/test/support/until.js';
+import { buildOf, entryOf } from '../../dist/test/upgrade/builds.js';
+import { RELEASES } from '../../dist/test/upgrade/releases.js';
+import { addressOf, Replicas } from './replicas.mjs';
+
+const { values } = parseArgs({
+  options: { quick: { type: 'boolean' }, verbose: { type: 'boolean' } },
+});
+const FLOOD_CALLERS = values.quick ? 2_500 : 1_000_000;
+const FLOOD_IN_FLIGHT = 100;
+const KEYS_PER_VISIT = 16;
+const DEFAULT_MAX_KEYS = 10_000;
+/** The short flood is too small to fill a limiter of the default size. */
+const MAX_COUNTERS = values.quick ? 1_000 : DEFAULT_MAX_KEYS;
+/** Without a bound, the sessions of the short flood would exceed this. */
+const SMALL_STATE = 'settings: { maxStateBytes: 40e6 }';
+/** On two busy cores, a burst of requests and an election together can outlast the default. */
+const TIMEOUT = "registry: { requestTimeout: '20s' }";
+const PACKAGES = [
+  '@keyv/test-suite@2.1.2',
+  '@types/express@5.0.6',
+  '@types/express-session@1.19.0',
+  '@types/node@20.19.43',
+  'express@5.3.0',
+  'express-rate-limit@8.7.6',
+  'express-session@1.19.0',
+  'keyv@5.6.0',
+  'vite@7',
+  'vitest@4.1.12',
+];
+
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-adapters-'));
+const replicas = new Replicas(directory, await freeRange());
+process.once('exit', () => {
+  replicas.kill();
+  rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1));
+
+function run(command, ...parameters) {
+  const env = { ...process.env, NO_COLOR: '1' };
+  const options = { cwd: directory, env, encoding: 'utf8', timeout: 300_000 };
+  const { status, stdout, stderr } = spawnSync(command, parameters, options);
+  assert.equal(status, 0, stdout + stderr);
+  return stdout.trim();
+}
+
+const write = (name, text) => writeFileSync(join(directory, name), text);
+const listing = (page) => blocksOf(`docs/developers/how-to/${page}.md`)[0].text;
+const times = (length, call) => Promise.all(Array.from({ length }, call));
+
+const app = listing('logins-and-rate-limits');
+cpSync('test/adapters/project', directory, { recursive: true });
+const sized = values.quick ? app.replace("'login'", `$&, { maxKeys: ${MAX_COUNTERS} }`) : app;
+write('app.mjs', sized.replace("service('shop'", `$&, { ${SMALL_STATE}, ${TIMEOUT} }`));
+write('keyv-store.mjs', listing('redis'));
+write('package.json', '{ "private": true }');
+// Without scripts, since `prepack` would delete the build that other suites are using.
+const tarball = run('npm', 'pack', '--silent', '--ignore-scripts', resolve('.'));
+const install = 'install --prefer-offline --ignore-scripts --legacy-peer-deps --no-audit --no-fund';
+run('npm', ...install.split(' '), `./${tarball}`, ...PACKAGES);
+
+test('the listing for Express compiles in strict TypeScript', () => {
+  const files = ['typed.mts', 'typed.cts'];
+  for (const file of files) write(file, app.replace('COOKIE_SECRET', '$&!'));
+  const flags = '--noEmit --strict --exactOptionalPropertyTypes --module nodenext --types node';
+  run(resolve('node_modules/.bin/tsc'), ...flags.split(' '), ...files);
+});
+
+test('the stores work with require, in a client that is no administrator', async () => {
+  const [port] = await freePorts(1);
+  assert.equal(run(process.execPath, 'client.cjs', `127.0.0.1:${port}`), 'done');
+});
+
+test("the listing for Keyv passes Keyv's suite", () => {
+  assert.match(run('node_modules/.bin/vitest', 'run'), /Tests +43 passed \(43\)/);
+});
+
+let callers = 0;
+const logIn = async (query = '') =>
+  (await replicas.post(`/login${query}`, { caller: ++callers })).cookie;
+const userOf = async (cookie, to) => (await replicas.post('/user', { cookie, to })).body;
+
+/** Sends 1,000 requests of a new caller at once, and resolves to that caller. */
+async function checkLimit() {
+  const caller = ++callers;
+  const responses = await times(1_000, () => replicas.post('/login/try', { caller }));
+  const tally = {};
+  for (const { status, body } of responses)
+    tally[body ?? status] = (tally[body ?? status] ?? 0) + 1;
+  assert.deepEqual(tally, { 200: 100, 429: 900 });
+  return caller;
+}
+
+/** Logs out while other requests have the session, and resolves to its cookie. */
+async function checkLogout() {
+  const cookie = await logIn();
+  const slow = await times(2, async () => {
+    const request = replicas.open('/slow', { cookie });
+    request.flushHeaders();
+    const [response] = await once(request, 'response');
+    return (body) => request.end(body) && json(response);
+  });
+  assert.equal((await replicas.post('/logout', { cookie })).status, 200);
+  assert.deepEqual([await slow[0]('change'), await slow[1]('touch')], ['ada', 'ada']);
+  assert.equal(await userOf(cookie), null);
+  return cookie;
+}
+
+/** Checks limits, logins and logouts during and after an event. */
+async function checkThrough(event) {
+  const ended = await checkLogout();
+  const sliding = await logIn('?maxAge=30000');
+  const over = new AbortController();
+  const traffic = async () => {
+    const caller = await checkLimit();
+    do {
+      await Promise.all([values.quick ? sleep(250) : checkLimit(), checkLogout()]);
+      assert.equal(await userOf(sliding), 'ada');
+    } while (!over.signal.aborted);
+    return caller;
+  };
+  const [, caller] = await Promise.all([event().finally(() => over.abort()), traffic()]);
+  assert.equal((await replicas.post('/login/try', { caller })).status, 429);
+  assert.deepEqual([await userOf(sliding), await userOf(ended)], ['ada', null]);
+}
+
+/** Each caller gets a counter, and asks for a session of 16 KB. */
+async function flood(cookie) {
+  const last = callers + FLOOD_CALLERS;
+  await times(FLOOD_IN_FLIGHT, async () => {
+    while (callers < last) {
+      const caller = ++callers;
+      const { status, body } = await replicas.post('/login/visit', { caller });
+      assert.ok(status === 200 || body === 'state-full', `${status} ${String(body)}`);
+      if (caller % 250 !== 0) continue;
+      const job = await replicas.post('/job');
+      assert.equal(job.status, 200, `jobs.add: ${String(job.body)}`);
+      assert.equal(await userOf(cookie), 'ada');
+    }
+  });
+}
+
+async function killLeader(leader) {
+  await replicas.end(leader, 'SIGKILL');
+  await replicas.add();
+}
+
+let unfinishedStep;
+
+/** A test that needs the replicas as the steps before it have left them. */
+function step(name, body) {
+  test(name, async () => {
+    assert.equal(unfinishedStep, undefined, 'an earlier step has failed');
+    unfinishedStep = name;
+    await body();
+    unfinishedStep = undefined;
+  });
+}
+
+describe('three replicas of an Express service', () => {
+  after(() => replicas.kill());
+
+  step('limits and logins hold in the first rollout, beside a replica of 0.6.0', async () => {
+    const release = RELEASES.find(({ version }) => version === '0.6.0');
+    const earlier = await replicas.start('earlier.mjs', entryOf(buildOf(release, 'packed')));
+    await times(3, () => replicas.add());
+    await checkLimit();
+    await checkThrough(() => replicas.end(earlier, 'SIGTERM'));
+  });
+
+  step('a login slides on a follower, while an unused one ends', async () => {
+    const leader = await replicas.leader();
+    const follower = replicas.serving.find((one) => one !== leader);
+    const [used, unused] = await times(2, () => logIn('?maxAge=2500'));
+    for (let request = 0; request < 7; request++) {
+      await sleep(500);
+      assert.equal(await userOf(used, follower), 'ada');
+    }
+    assert.equal(await userOf(unused), null);
+  });
+
+  step('limits and logins hold through a deploy', () => checkThrough(() => replicas.deploy()));
+
+  step('limits and logins hold through a kill of the leader', async () => {
+    const leader = await replicas.leader();
+    await checkThrough(async () => {
+      // The leader gets no requests of its own, and dies when the others have begun to count.
+      replicas.serving = replicas.serving.filter((one) => one !== leader);
+      const path = `/count?prefix=rate-limits/login/${addressOf(callers + 1)}`;
+      await until('the counter', async () => (await replicas.post(path, { to: leader })).body > 0);
+      await killLeader(leader);
+    });
+  });
+
+  step(`${FLOOD_CALLERS} anonymous callers stop neither jobs, logins nor the limiter`, async () => {
+    const [cookie, leader] = [await logIn(), await replicas.leader()];
+    const faults = async () => {
+      await killLeader(leader);
+      await replicas.deploy();
+    };
+    await Promise.all([flood(cookie), values.quick ? undefined : sleep(30_000).then(faults)]);
+    for (const [prefix, bound] of [
+      ['rate-limits/', MAX_COUNTERS],
+      ['express-sessions/', DEFAULT_MAX_KEYS],
+    ]) {
+      const { body: keys } = await replicas.post(`/count?prefix=${prefix}`);
+      const inFlight = FLOOD_IN_FLIGHT * (prefix === 'rate-limits/' ? 1 : KEYS_PER_VISIT);
+      assert.ok(keys > 0.7 * bound && keys <= bound + inFlight, `${prefix} has ${Number(keys)}`);
+    }
+    const options = { caller: ++callers, to: replicas.serving[0] };
+    const responses = await times(200, () => replicas.post('/login/try', options));
+    assert.equal(responses.filter(({ status }) => status === 200).length, 100);
+  });
+});

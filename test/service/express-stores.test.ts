@@ -1,0 +1,166 @@
+/** The stores for Express, on virtual time. `test/adapters` runs them in the real packages. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { LocalCounters } from '../../adapters/express/local-counters.ts';
+import { rateLimitStore } from '../../adapters/express/rate-limit.ts';
+import { sessionStore } from '../../adapters/express/session.ts';
+import { Holdfast, testService, type Registry } from '../../src/index.ts';
+
+type Done<Result = void> = (error: unknown, result: Result) => void;
+type Data = Record<string, unknown>;
+
+abstract class Store {
+  abstract get(id: string, done: Done<Data | null>): void;
+  abstract set(id: string, data: Data, done: Done): void;
+  abstract touch(id: string, data: Data, done: Done): void;
+  abstract destroy(id: string, done: Done): void;
+  abstract length(done: Done<number>): void;
+  abstract clear(done: Done): void;
+}
+
+function sessionsOf(registry: Registry, maxKeys = 100) {
+  const store = sessionStore({ Store }, registry, { maxKeys });
+  return {
+    get: promisify(store.get.bind(store)),
+    set: promisify(store.set.bind(store)),
+    touch: promisify(store.touch.bind(store)),
+    destroy: promisify(store.destroy.bind(store)),
+    length: promisify(store.length.bind(store)),
+    clear: promisify(store.clear.bind(store)),
+  };
+}
+
+/** Lasts 100 s. As in a session that was loaded after many touches, `expires` has passed. */
+const cookie = { originalMaxAge: 100_000, expires: new Date(0).toJSON() };
+const login = (user = 'ada'): Data => ({ cookie, user });
+const times = <T>(length: number, call: (at: number) => T): T[] =>
+  Array.from({ length }, (_, at) => call(at));
+
+test('[FRAMEWORK-7] limiters share counters by name, and each ends with its window', async () => {
+  await using node = testService();
+  const stores = times(2, () => rateLimitStore(node.registry, 'login', { maxKeys: 5 }));
+  for (const store of stores) store.init({ windowMs: 10_000 });
+  const hits = await Promise.all(times(50, (at) => stores[at % 2]!.increment('ada')));
+  assert.deepEqual(
+    new Set(hits.map(({ totalHits }) => totalHits)),
+    new Set(times(50, (at) => at + 1)),
+  );
+  assert.equal((await node.registry.get('rate-limits/login/ada'))?.version, 2);
+  assert.equal(await rateLimitStore(node.registry, 'search').get('ada'), undefined);
+  await node.advance('6s');
+  const { totalHits, resetTime } = await stores[0]!.increment('ada');
+  assert.equal(totalHits, 51);
+  assert.ok(resetTime.getTime() > Date.now() && resetTime.getTime() <= Date.now() + 4_000);
+  await node.advance('5s');
+  await stores[0]!.decrement('ada');
+  assert.equal(await node.registry.count(), 0);
+});
+
+test('[FRAMEWORK-8] beyond maxKeys or a quota, callers are counted in the process', async () => {
+  for (const maxKeys of [5, 1_000]) {
+    await using node = testService();
+    if (maxKeys > 5) await node.registry.access.setQuota('rate-limits/', { keys: 5 });
+    const store = rateLimitStore(node.registry, 'login', { maxKeys });
+    const ids = times(20, (at) => `${'/'.repeat(10_000)}${at}`);
+    const allCount = async (expected: number) => {
+      for (const hits of await Promise.all(ids.map((id) => store.increment(id)))) {
+        assert.equal(hits.totalHits, expected);
+      }
+    };
+    await allCount(1);
+    await allCount(2);
+    assert.equal(await node.registry.count(), 5);
+    await Promise.all(ids.flatMap((id) => times(3, () => store.decrement(id))));
+    await allCount(1);
+    await Promise.all(ids.map((id) => store.resetKey(id)));
+    await allCount(1);
+    await store.resetAll();
+    await allCount(1);
+  }
+});
+
+test('[FRAMEWORK-8] a flood frees no busy caller, and local counters stay bounded', (t) => {
+  const counters = new LocalCounters();
+  const flood = (name: string) => times(25_000, (at) => counters.increment(name + at, 1, 60_000));
+  flood('a');
+  times(3, () => counters.increment('ada', 1, 60_000));
+  flood('b');
+  assert.equal(counters.get('ada')?.hits, 3);
+  assert.ok(times(25_000, (at) => counters.get(`b${at}`)).filter(Boolean).length <= 20_000);
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
+  assert.equal(counters.increment('ada', 1, 60_000).hits, 1);
+});
+
+test('[FRAMEWORK-9] a touch extends a whole session, and leaves a fresh one alone', async () => {
+  await using node = testService();
+  const sessions = sessionsOf(node.registry);
+  const large = login('€'.repeat(170_000));
+  await sessionsOf(node.registry, 1_000).set('a', large);
+  await node.advance('70s');
+  await sessions.touch('a', login('stale'));
+  const revision = await node.registry.revision();
+  await sessions.touch('a', { cookie: { originalMaxAge: 90_000 } });
+  assert.equal(await node.registry.revision(), revision);
+  await node.advance('70s');
+  assert.deepEqual(await sessions.get('a'), large);
+  await node.advance('31s');
+  assert.equal(await node.registry.count(), 0);
+});
+
+test('[FRAMEWORK-9] neither a touch nor a save undoes a logout', async () => {
+  await using node = testService();
+  const [here, there] = [sessionsOf(node.registry), sessionsOf(node.registry)];
+  const created = login();
+  await here.set('a', created);
+  const loaded = (await here.get('a'))!;
+  await node.advance('10s');
+  await Promise.all([here.touch('a', loaded), there.destroy('a')]);
+  for (const data of [created, loaded]) await here.set('a', data);
+  await Promise.all([here.set('b', login()), here.destroy('b')]);
+  assert.equal(await node.registry.count(), 0);
+  await there.set('a', login('bob'));
+  await here.set('a', loaded);
+  assert.deepEqual(await here.get('a'), login('bob'));
+});
+
+test('[FRAMEWORK-10] a full store keeps its logins, and has room after a minute', async () => {
+  await using node = testService();
+  const sessions = sessionsOf(node.registry, 20);
+  const ada = login();
+  await sessions.set('ada', ada);
+  await Promise.allSettled(times(50, (at) => sessions.set(`flood${at}`, login())));
+  assert.equal(await sessions.length(), 20);
+  await assert.rejects(sessions.set('bob', login()), { code: 'state-full', message: /maxKeys/ });
+  await sessions.set('empty', { cookie });
+  const resize = (bytes: number) =>
+    sessions.set('ada', Object.assign(ada, login('x'.repeat(bytes))));
+  await assert.rejects(resize(8_000), { code: 'state-full' });
+  await assert.rejects(resize(600_000), { code: 'too-large' });
+  for (const bytes of [3_000, 3]) {
+    await resize(bytes);
+    assert.deepEqual(await sessions.get('ada'), ada);
+  }
+  await sessions.touch('flood18', login());
+  await node.advance('61s');
+  assert.equal(await sessions.length(), 16);
+  await sessions.set('bob', login());
+  await sessions.clear();
+  await Promise.allSettled(times(20, (at) => sessions.set(`large${at}`, login('x'.repeat(5_000)))));
+  assert.equal(await sessions.length(), 4);
+});
+
+test('creating a store starts nothing, and names a wrong argument', async () => {
+  await using node = Holdfast.service('express-stores');
+  const { registry } = node;
+  sessionsOf(registry);
+  rateLimitStore(registry, 'login').init({ windowMs: 1_000 });
+  assert.throws(() => rateLimitStore(registry, undefined as never), /its own name/);
+  assert.throws(() => rateLimitStore(node as never, 'a'), /give node.registry/);
+  assert.throws(() => rateLimitStore(registry, 'a', { maxKey: 1 } as never), /maxKeys/);
+  assert.throws(() => sessionsOf(registry, NaN), /positive integer/);
+  assert.throws(() => sessionStore({ Store }, registry, { prefix: '' }), /non-empty/);
+  assert.throws(() => sessionStore(registry as never, registry), /express-session first/);
+  await new Promise(setImmediate);
+  assert.equal(node.status().phase, 'idle');
+});
