@@ -67,6 +67,8 @@ test('[CLI-1060] a header with a TTL, but without key or value, rejects the file
 test('[CLI-1060] a possible header, or a third column without one, causes a warning', async () => {
   assert.match(String(await warningsOf('key,owner', { key: 'owner' })), /not read as a header/);
   assert.match(String(await warningsOf('a\t1\t60', { a: '1\t60' })), /line 1 has 3 columns/);
+  const below = await warningsOf('a,1\nkey,ttlMs', { a: '1', key: 'ttlMs' });
+  assert.match(String(below), /line 2 is not read as a header/);
 });
 
 test('[CLI-174] a ttlMs that is no plain number is rejected', async () => {

@@ -14,11 +14,14 @@ export function cellsOf(line: string, delimiter: string): string[] {
 }
 
 /** Returns the filled cells of the first row that has several, which skips titles and notes. */
-export function firstRowOf(head: string): { line: number; cells: readonly string[] } {
+export function firstRowOf(
+  head: string,
+  afterLine = 0,
+): { line: number; cells: readonly string[] } {
   for (const [at, text] of head.split(/\r\n?|\n/).entries()) {
     if (/^\s*[{[]/.test(text)) break;
     const delimiter = text.includes('\t') ? '\t' : /[,;]/.exec(text)?.[0];
-    if (delimiter === undefined || isComment(text)) continue;
+    if (at < afterLine || delimiter === undefined || isComment(text)) continue;
     const cells = cellsOf(text, delimiter).filter((cell) => cell !== '');
     if (cells.length > 1) return { line: at + 1, cells };
   }
@@ -43,7 +46,10 @@ export function checkFirstRow(head: string, warn: (text: string) => void): void 
   const hasHeading = cells.some(
     (cell) => /^(?:key|value)$/i.test(cell) || OWN_HEADING.test(cell) || EXPIRY_HEADING.test(cell),
   );
-  if (hasHeading) warn(`line ${line} is not read as a header: ${rule}`);
+  const second = firstRowOf(head, line);
+  if (isIncompleteHeader(second.cells) || /^key,value$/i.test(second.cells.join())) {
+    warn(`line ${second.line} is not read as a header, since line ${line} may be a record`);
+  } else if (hasHeading) warn(`line ${line} is not read as a header: ${rule}`);
   else if (cells.length > 2) {
     warn(`line ${line} has ${cells.length} columns: to keep them apart, ${rule}`);
   }
