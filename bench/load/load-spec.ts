@@ -3,6 +3,10 @@ import type { LoadResult } from './closed-loop.ts';
 
 export type Operation =
   | 'put'
+  | 'increment'
+  /** An increment that gives a new key a TTL. */
+  | 'increment-ttl'
+  | 'expire'
   | 'get'
   | 'lease-get'
   | 'local-get'

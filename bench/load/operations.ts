@@ -1,6 +1,6 @@
 /** The calls of each kind of load. */
 import { unreachable } from '../../src/base/index.ts';
-import type { Registry, Session } from '../../src/client/index.ts';
+import type { IncrementOptions, Registry, Session } from '../../src/client/index.ts';
 import { percentiles } from '../measure/statistics.ts';
 import { library } from './library.ts';
 import { keyOf as keyOfMany, KEYS, type LoadFigures, type LoadSpec } from './load-spec.ts';
@@ -8,6 +8,8 @@ import { keyOf as keyOfMany, KEYS, type LoadFigures, type LoadSpec } from './loa
 /** Long enough that no client renews a session too late, even on a busy machine. */
 const SESSION_TTL_MS = 60_000;
 const MIXED_OF = 10;
+/** Outlasts a run. */
+const KEY_TTL = '1h';
 const CONTENDED = 'contended';
 const { compare, op } = library;
 
@@ -29,6 +31,12 @@ export async function loadOf(spec: LoadSpec, registries: readonly Registry[]): P
   switch (operation) {
     case 'put':
       return { call: (sequence, worker) => registryOf(worker).put(keyOf(sequence), value) };
+    case 'increment':
+      return { call: increments(registryOf, {}) };
+    case 'increment-ttl':
+      return { call: increments(registryOf, { ttl: KEY_TTL }) };
+    case 'expire':
+      return { call: (sequence, worker) => registryOf(worker).expire(keyOf(sequence), KEY_TTL) };
     case 'get':
       return { call: (sequence, worker) => registryOf(worker).get(keyOf(sequence)) };
     case 'lease-get':
@@ -62,6 +70,14 @@ export async function loadOf(spec: LoadSpec, registries: readonly Registry[]): P
     default:
       return unreachable(operation);
   }
+}
+
+function increments(
+  registryOf: (worker: number) => Registry,
+  options: IncrementOptions,
+): Load['call'] {
+  const names = Array.from({ length: KEYS }, (_, i) => `counters/${i}`);
+  return (sequence, worker) => registryOf(worker).increment(names[sequence % KEYS]!, 1, options);
 }
 
 function gets(

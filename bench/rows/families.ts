@@ -17,7 +17,7 @@ import { joining } from './joining.ts';
 import { apply, keys, memory } from './keys.ts';
 import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
-import { apart, get, mixed, put, transaction, values, weakerGets } from './loads.ts';
+import { apart, get, mixed, put, transaction, ttls, values, weakerGets } from './loads.ts';
 import { locks, withLock } from './locks.ts';
 import { recovery } from './recovery.ts';
 import { sessions } from './sessions.ts';
@@ -56,6 +56,7 @@ export const FAMILIES: readonly Family[] = [
   weakerGets,
   mixed,
   transaction,
+  ttls,
   values,
   putEndpoints,
   getEndpoints,

@@ -182,6 +182,22 @@ export const transaction: Family = {
     ]),
 };
 
+export const ttls: Family = {
+  ...common,
+  name: 'ttls',
+  about: 'increment and expire beside puts of 256 B, three nodes with the file store',
+  limitOf: (contestant) => (contestant === 'put' ? undefined : 'put'),
+  run: (bench) =>
+    contestOfLoads(
+      bench,
+      'ttls',
+      inFlightPoints(bench, [100]),
+      (['put', 'increment', 'increment-ttl', 'expire'] as const).map((operation) =>
+        ours(bench, operation, { store: 'file', nodes: NODES }, { operation }),
+      ),
+    ),
+};
+
 const SIZES = [16, 1024, 65_536];
 
 export const values: Family = {

@@ -9,6 +9,7 @@ import { extremeMutants } from './extreme-mutants.ts';
 import { faultMutants } from './fault-mutants.ts';
 import { holdMutants } from './hold-mutants.ts';
 import { jobMutants } from './job-mutants.ts';
+import { keyMutants } from './key-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { pathMutants } from './path-mutants.ts';
@@ -30,6 +31,7 @@ const numbered = [
   ...repeatMutants,
   ...pathMutants,
   ...ttlMutants,
+  ...keyMutants,
   ...registryMutants,
   ...levelMutants,
   ...clusterMutants,

@@ -1,6 +1,6 @@
 /**
  * Clients read a value and swap it for a new one; other keys are counters that are only
- * incremented.
+ * incremented, by `increment` or by `update`.
  */
 import type { RegistryRecord } from '../../src/client/index.ts';
 import { exactlyOnce } from '../checkers/exactly-once.ts';
@@ -25,7 +25,8 @@ export const compareAndSwapWorkload: CreateWorkload = (first = 0) => {
       while (!context.stopped()) {
         const chance = context.random();
         if (chance < 0.5) await swap(context, pick(context, KEYS), `v${written++}`);
-        else if (chance < 0.8) await increment(context, pick(context, COUNTERS));
+        else if (chance < 0.75) await increment(context, pick(context, COUNTERS));
+        else if (chance < 0.8) await update(context, pick(context, COUNTERS));
         else await get(context, pick(context, [...KEYS, ...COUNTERS]));
         await context.pause(context.random() * MAX_PAUSE_MS);
       }
@@ -73,6 +74,15 @@ async function increment(context: WorkloadContext, key: string): Promise<void> {
     { key, value: 1 },
     () => context.registry.increment(key),
     (sum) => ({ output: sum }),
+  );
+}
+
+async function update(context: WorkloadContext, key: string): Promise<void> {
+  await context.invoke(
+    'increment',
+    { key, value: 1 },
+    () => context.registry.update(key, (record) => Number(record?.text() ?? 0) + 1),
+    (record) => ({ output: Number(record.text()) }),
   );
 }
 

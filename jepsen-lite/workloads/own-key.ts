@@ -17,11 +17,15 @@ export type Change =
       readonly value: string;
       /** The key's TTL; undefined if it does not expire. */
       readonly ttlMs?: number | undefined;
+      /** Whether an existing key keeps its expiry time. */
+      readonly keepTtl?: boolean;
       /** Whether it ends with the session of its writer. */
       readonly ephemeral?: boolean;
     }
-  /** Adds to the value, and keeps the key's TTL and session. */
-  | { readonly type: 'increment'; readonly by: number }
+  /** Adds to the value, and keeps the key's TTL and session. Only a new key gets `ttlMs`. */
+  | { readonly type: 'increment'; readonly by: number; readonly ttlMs?: number | undefined }
+  /** Sets the TTL of an existing key, and changes nothing else. */
+  | { readonly type: 'expire'; readonly ttlMs: number }
   /** Removes the TTL, and changes nothing else. */
   | { readonly type: 'persist' };
 
@@ -45,18 +49,24 @@ function contentAfter(
   { time, session }: RegistryRecord,
 ): Content {
   const { value = '0', expiresAt, session: owner } = last ?? {};
+  const endOf = (ttlMs: number | undefined, isKept = false): number | undefined => {
+    if (isKept && last !== undefined) return expiresAt;
+    return ttlMs === undefined ? undefined : time + ttlMs;
+  };
   switch (change.type) {
-    case 'put': {
-      const { ttlMs } = change;
+    case 'put':
       return {
         value: change.value,
         // The writer does not know its session's id, so take it from the returned record.
         session: change.ephemeral === true ? (session ?? 0) : undefined,
-        expiresAt: ttlMs === undefined ? undefined : time + ttlMs,
+        expiresAt: endOf(change.ttlMs, change.keepTtl),
       };
+    case 'increment': {
+      const sum = String(Number(value) + change.by);
+      return { value: sum, session: owner, expiresAt: endOf(change.ttlMs, true) };
     }
-    case 'increment':
-      return { value: String(Number(value) + change.by), session: owner, expiresAt };
+    case 'expire':
+      return { value, session: owner, expiresAt: endOf(change.ttlMs) };
     case 'persist':
       return { value, session: owner, expiresAt: undefined };
     default:
@@ -89,6 +99,7 @@ export class OwnKey {
     // An ephemeral key may have ended with its session at any time.
     const isGone = this.#isDueAt(time) || (this.#now?.session !== undefined && version === 1);
     const last = isGone ? undefined : this.#now;
+    if (isGone && change.type === 'expire') this.#complain('expire has revived it');
     this.#compare('after a write', shownOf(record), {
       ...contentAfter(change, last, record),
       createRevision: last?.createRevision ?? modRevision,

@@ -13,6 +13,8 @@ const MAX_PAUSE_MS = 25;
 const TTLS_MS = [undefined, undefined, 300, 600_000];
 /** The share of puts that tie their key to the session. */
 const EPHEMERAL = 0.15;
+/** The share of puts that keep the TTL of their key. */
+const KEEP_TTL = 0.2;
 
 export const ownKeysWorkload: CreateWorkload = (first = 0) => {
   let named = first;
@@ -36,12 +38,14 @@ export const ownKeysWorkload: CreateWorkload = (first = 0) => {
 };
 
 type Put = Extract<Change, { type: 'put' }>;
+type Increment = Extract<Change, { type: 'increment' }>;
 
-function optionsOf({ ttlMs, ephemeral }: Put): Pick<PutOptions, 'ttl' | 'ephemeral'> {
-  return {
-    ...(ttlMs !== undefined && { ttl: `${ttlMs}ms` }),
-    ...(ephemeral === true && { ephemeral }),
-  };
+function ttlOf({ ttlMs }: Put | Increment): Pick<PutOptions, 'ttl'> {
+  return ttlMs === undefined ? {} : { ttl: `${ttlMs}ms` };
+}
+
+function optionsOf(put: Put): Pick<PutOptions, 'ttl' | 'keepTtl' | 'ephemeral'> {
+  return { ...ttlOf(put), keepTtl: put.keepTtl === true, ephemeral: put.ephemeral === true };
 }
 
 /** The result of a call. A key whose change has an unknown outcome is not used again. */
@@ -64,10 +68,12 @@ class Owner {
   async act(): Promise<void> {
     const at = below(this.#context, KEYS_PER_CLIENT);
     const chance = this.#context.random();
-    if (chance < 0.35) await this.#put(at);
-    else if (chance < 0.6) await this.#read(at);
-    else if (chance < 0.7) await this.#readBefore(at);
-    else if (chance < 0.8) await this.#persist(at);
+    if (chance < 0.3) await this.#put(at);
+    else if (chance < 0.5) await this.#read(at);
+    else if (chance < 0.58) await this.#readBefore(at);
+    else if (chance < 0.66) await this.#persist(at);
+    else if (chance < 0.74) await this.#expire(at);
+    else if (chance < 0.82) await this.#update(at);
     else if (chance < 0.9) await this.#remove(at);
     else await this.#changeTwo(at);
   }
@@ -91,7 +97,7 @@ class Owner {
   async #changeTwo(at: number): Promise<void> {
     const other = (at + 1) % KEYS_PER_CLIENT;
     const put = this.#newPut();
-    const increment = { type: 'increment', by: 1 + below(this.#context, 5) } as const;
+    const increment = this.#newIncrement();
     const [key, counter] = [this.#keys[at]!.name, this.#keys[other]!.name];
     const done = await this.#call(
       'change-two',
@@ -99,13 +105,46 @@ class Owner {
       () =>
         this.#context.registry
           .txn()
-          .then(op.put(key, put.value, optionsOf(put)), op.increment(counter, increment.by))
+          .then(
+            op.put(key, put.value, optionsOf(put)),
+            op.increment(counter, increment.by, ttlOf(increment)),
+          )
           .commit(),
     );
     if (!this.#isKnown(done, at, other)) return;
     const [changed, sum] = done.result.results as readonly RegistryRecord[];
     this.#wrote(at, changed!, put);
     this.#wrote(other, sum!, increment);
+  }
+
+  /** An update that adds to the value must do exactly what an increment does. */
+  async #update(at: number): Promise<void> {
+    const { name } = this.#keys[at]!;
+    const increment = this.#newIncrement();
+    const add = (record?: RegistryRecord): number => Number(record?.text() ?? 0) + increment.by;
+    const done = await this.#call('update', { key: name, value: increment }, () =>
+      this.#context.registry.update(name, add, ttlOf(increment)),
+    );
+    if (this.#isKnown(done, at)) this.#wrote(at, done.result, increment);
+  }
+
+  async #expire(at: number): Promise<void> {
+    const key = this.#keys[at]!;
+    const ttlMs = pick(
+      this.#context,
+      TTLS_MS.filter((one) => one !== undefined),
+    );
+    const done = await this.#call('expire', { key: key.name, value: ttlMs }, () =>
+      this.#context.registry
+        .txn()
+        .then(op.expire(key.name, `${ttlMs}ms`), op.get(key.name))
+        .commit(),
+    );
+    if (!this.#isKnown(done, at)) return;
+    const [exists, record] = done.result.results;
+    if (exists !== (record !== undefined)) throw new Error(`expire of ${key.name} gave ${exists}`);
+    if (record === undefined) key.read(record, this.#time);
+    else this.#wrote(at, record, { type: 'expire', ttlMs });
   }
 
   async #read(at: number): Promise<void> {
@@ -152,7 +191,13 @@ class Owner {
   #newPut(): Put {
     const ephemeral = this.#context.random() < EPHEMERAL;
     const ttlMs = pick(this.#context, TTLS_MS);
-    return { type: 'put', value: String(this.#written++), ttlMs, ephemeral };
+    const keepTtl = this.#context.random() < KEEP_TTL;
+    return { type: 'put', value: String(this.#written++), ttlMs, keepTtl, ephemeral };
+  }
+
+  #newIncrement(): Increment {
+    const by = 1 + below(this.#context, 5);
+    return { type: 'increment', by, ttlMs: pick(this.#context, TTLS_MS) };
   }
 
   #wrote(at: number, record: RegistryRecord, change: Change): void {

@@ -138,8 +138,13 @@ const FEATURES = {
   conditionalClose: 6,
   /** Locks have a reserve in a full state. */
   lockReserve: 6,
+
   /** `keys.put` of a state machine leaves out undefined properties, as a client's put does. */
   ordinaryValues: 7,
+  /** The operation `expire` gives a key another TTL. */
+  expire: 7,
+  /** A put can keep the expiry time of its key. */
+  keepTtl: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

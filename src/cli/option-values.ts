@@ -8,8 +8,8 @@ export function durationOption(name: string, text: string): number {
 }
 
 /** `--ttl` of commands that put keys, in ms. */
-export function ttlOption(text: string): number {
-  return parsed('--ttl', text, parseTtl, '36500d');
+export function ttlOption(text: string, name = '--ttl'): number {
+  return parsed(name, text, parseTtl, '36500d');
 }
 
 function parsed(name: string, text: string, parse: typeof parseDuration, longest: string): number {

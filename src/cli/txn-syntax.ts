@@ -12,6 +12,7 @@ import { usageError } from './exit.ts';
 export type OpOutcome =
   | RegistryRecord
   | number
+  | boolean
   | undefined
   | { readonly records: readonly RegistryRecord[] };
 
@@ -105,6 +106,10 @@ function wholeNumber(text: string, statement: string): number {
   throw badStatement(statement, `'${text}' is not a whole number`);
 }
 
+function ttlIn(ttl: string | undefined): { readonly ttl?: string } {
+  return ttl === undefined ? {} : { ttl };
+}
+
 const MAKERS: Record<
   string,
   {
@@ -116,13 +121,16 @@ const MAKERS: Record<
   put: {
     least: 2,
     most: 3,
-    make: ([key = '', value = '', ttl]) => op.put(key, value, ttl === undefined ? {} : { ttl }),
+    make: ([key = '', value = '', ttl]) =>
+      op.put(key, value, ttl === 'keep-ttl' ? { keepTtl: true } : ttlIn(ttl)),
   },
   increment: {
     least: 1,
-    most: 2,
-    make: ([key = '', by = '1'], statement) => op.increment(key, wholeNumber(by, statement)),
+    most: 3,
+    make: ([key = '', by = '1', ttl], statement) =>
+      op.increment(key, wholeNumber(by, statement), ttlIn(ttl)),
   },
+  expire: { least: 2, most: 2, make: ([key = '', ttl = '']) => op.expire(key, ttl) },
   delete: { least: 1, most: 1, make: ([key = '']) => op.delete(key) },
   'delete-prefix': { least: 1, most: 1, make: ([prefix = '']) => op.deletePrefix(prefix) },
   get: { least: 1, most: 1, make: ([key = '']) => op.get(key) },

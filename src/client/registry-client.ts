@@ -2,17 +2,19 @@ import { SharedCall } from '../base/index.ts';
 import { ClientAccess } from './access/cluster-access.ts';
 import type { ClusterAccess } from './api/access.ts';
 import type { AnyMapOptions } from './api/any-map-options.ts';
-import type { CallOptions, Codec, Key, Value } from './api/common.ts';
+import type { CallOptions, Codec, Duration, Key, Value } from './api/common.ts';
 import type { Election } from './api/elections.ts';
 import type {
   CountOptions,
   GetOptions,
+  IncrementOptions,
   ListOptions,
   ListPage,
   LockRef,
   PutOptions,
   ReadOptions,
   RegistryRecord,
+  UpdateOptions,
   WriteOptions,
 } from './api/keys.ts';
 import type { ChangesOptions, ChangesPage, KnownSession, Timeline } from './api/history.ts';
@@ -68,8 +70,9 @@ import { sessionWithKeys } from './sessions/session-keys.ts';
 import { Tables } from './tables/tables.ts';
 import type { ClientEnvironment } from './time/environment.ts';
 import { commitThrough } from './transactions/commit.ts';
-import { compareAndSwap, deletePrefix, increment } from './transactions/shortcuts.ts';
+import { compareAndSwap, deletePrefix, expire, increment } from './transactions/shortcuts.ts';
 import { type Commit, transaction } from './transactions/transaction.ts';
+import { type Change, Updates } from './transactions/updates.ts';
 import { encodeKey, withOwnBounds } from './values/records.ts';
 import type { RegistrySettings } from './values/settings.ts';
 import { CodecRegistry } from './values/typed-registry.ts';
@@ -88,6 +91,7 @@ export class RegistryClient implements Registry {
   readonly jobs: ClientJobs;
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
+  readonly #updates: Updates;
   readonly candidates: Candidates;
   readonly #lockCalls: LockCalls;
   readonly #members: MemberCalls;
@@ -115,6 +119,7 @@ export class RegistryClient implements Registry {
     this.candidates = new Candidates(this.#calls);
     this.#lockCalls = new LockCalls(calls);
     this.#commit = commitThrough(calls, this.#lockCalls.fences);
+    this.#updates = new Updates(calls, this.#commit);
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);
     this.jobs = new ClientJobs(hostOf(calls));
@@ -135,6 +140,10 @@ export class RegistryClient implements Registry {
 
   delete(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
     return changeKey(this.#calls, 'delete', key, options, this.#lockCalls);
+  }
+
+  expire(key: Key, ttl: Duration, options: WriteOptions = {}): Promise<boolean> {
+    return expire(this.#commit, key, ttl, options);
   }
 
   persist(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
@@ -174,8 +183,13 @@ export class RegistryClient implements Registry {
     return compareAndSwap(this.#commit, key, undefined, value, options);
   }
 
-  increment(key: Key, by = 1, options: WriteOptions = {}): Promise<number> {
+  increment(key: Key, by = 1, options: IncrementOptions = {}): Promise<number> {
     return increment(this.#commit, key, by, options);
+  }
+
+  update(key: Key, change: Change, options: UpdateOptions = {}): Promise<RegistryRecord> {
+    // The interface says when the record may be absent.
+    return this.#updates.update(key, change, options) as Promise<RegistryRecord>;
   }
 
   deletePrefix(prefix: Key, options: WriteOptions = {}): Promise<number> {
@@ -331,6 +345,7 @@ export class RegistryClient implements Registry {
     // Await only if needed: meanwhile the registry accepts calls, which those functions may make.
     if (functions !== undefined) await functions;
     if (leaders !== undefined) await leaders;
+    this.#updates.close();
     this.#maps.close();
     this.#tables.close();
     await this.#calls.sessions.close(this.#lockCalls.close());

@@ -78,6 +78,26 @@ test('[CLI-2] get -w json prints the whole record and nothing else', async () =>
   assert.equal(persisted['expiresAt'], null);
 });
 
+test('[CLI-810] increment, expire and --keep-ttl set and keep TTLs, also in txn', async () => {
+  const expiry = async (): Promise<number> =>
+    JSON.parse(await ok('get', 'tries', '-w', 'json')).expiresAt;
+  await rejected(1, /not-found/, 'expire', 'tries', '1h');
+  assert.equal(await ok('increment', 'tries', '-2', '--ttl', '1h'), '-2\n');
+  const first = await expiry();
+  await ok('put', 'tries', '5', '--keep-ttl');
+  await ok('cas', 'tries', '5', '6', '--keep-ttl');
+  const ran = await ok(
+    'txn',
+    'then put tries 7 keep-ttl',
+    'then increment more 3 1h',
+    'then expire none 1h',
+  );
+  assert.match(ran, /\nOK \d+\n3\n-\n$/);
+  assert.ok(first > 0 && (await expiry()) === first);
+  await ok('expire', 'tries', '2h');
+  assert.ok((await expiry()) >= first + 3_600_000);
+});
+
 test('[CLI-3] list prints keys under a prefix in order, in every format', async () => {
   for (const key of ['list/b', 'list/a', 'listless']) await ok('put', key, `of ${key}`);
   assert.equal(await ok('list', 'list/'), 'list/a\tof list/a\nlist/b\tof list/b\n');

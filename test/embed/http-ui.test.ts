@@ -141,6 +141,22 @@ test('[HTTP-22] a key is changed only as it was read, and keeps its time to live
   assert.equal((await get('keys?at=1')).status, 410);
 });
 
+test('[HTTP-22] a change can increment a key, and set or keep its TTL', async () => {
+  const key = 'counted';
+  const expiry = async (): Promise<number> => (await client.registry.get(key))!.expiresAt!;
+  assert.equal((await ask('PUT', 'key', { key, ttl: '1h' })).status, 404);
+  assert.equal((await ask('PUT', 'key', { key, increment: 2, ttl: '1h' })).sum, 2);
+  const first = await expiry();
+  await ask('PUT', 'key', { key, value: '7', keepTtl: true });
+  assert.equal((await ask('PUT', 'key', { key, increment: 1, ttl: '5h' })).sum, 8);
+  assert.equal(await expiry(), first);
+  await ask('PUT', 'key', { key, ttl: '2h' });
+  assert.ok((await expiry()) >= first + 3_600_000);
+  for (const bad of [{}, { ttl: {} }, { increment: '1' }, { increment: 1, value: '1' }]) {
+    assert.equal((await ask('PUT', 'key', { key, ...bad })).status, 400, JSON.stringify(bad));
+  }
+});
+
 test('[HTTP-22] after a rejected change, the next response shows the present value', async () => {
   const { modRevision } = await client.registry.put('contested', '1');
   const local = { consistency: 'local' } as const;

@@ -164,11 +164,25 @@ export function anyTxn(depth: number): fc.Arbitrary<TxnCommand> {
   });
 }
 
+const keptPut = fc.record({
+  type: fc.constant('put' as const),
+  key,
+  value,
+  ttlMs,
+  keepTtl: fc.constant(true as const),
+  ephemeral: fc.boolean(),
+});
+const ttlOp: fc.Arbitrary<TxnOp> = fc.oneof(
+  fc.record({ type: fc.constant('expire' as const), key, ttlMs }),
+  keptPut,
+  leasePut.map((put) => ({ ...put, keepTtl: true as const })),
+);
+
 /** The same with parts that only the newest level has. */
 const leaseTxn: fc.Arbitrary<TxnCommand> = fc
   .tuple(
     fc.array(leaseCompare, { maxLength: 1 }),
-    fc.array(leasePut, { minLength: 1, maxLength: 2 }),
+    fc.array(fc.oneof(leasePut, ttlOp), { minLength: 1, maxLength: 2 }),
     anyTxn(2),
   )
   .map(([compares, puts, txn]) => ({
@@ -273,7 +287,8 @@ const anyCommand: fc.Arbitrary<RegistryCommand> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.constant({ type: 'tick' as const }) },
   { weight: 6, arbitrary: anyTxn(3) },
-  { weight: 3, arbitrary: leaseTxn },
+  { weight: 5, arbitrary: leaseTxn },
+  { weight: 1, arbitrary: keptPut.map((put) => ({ ...put, lock: false })) },
   {
     weight: 1,
     arbitrary: fc.record({

@@ -107,6 +107,7 @@ const COMMANDS: Growths<RegistryCommand> = {
 const OPERATIONS: Growths<TxnOp> = {
   put: [put, 1020],
   leasePut: [leasePut, 1020],
+  expire: [{ key, ttlMs: 5 }, 0],
   increment: [{ key, by: 1 }, 820],
   txn: [txn([{ type: 'put', ...put }]), 1020],
   delete: [{ key }, 0],
@@ -159,4 +160,5 @@ test('[LEVEL-40] a put that keeps the value grows by the stored value', () => {
   state.store.put({ key, stored, session: 0 as SessionId, expiresAt: undefined, node: '' });
   state.commit();
   assert.equal(growthOf(state, keeping), 920);
+  assert.equal(growthOf(state, txn([{ type: 'expire', key, ttlMs: 5 }])), 920);
 });

@@ -19,7 +19,7 @@ import type {
 } from '../../src/registry/index.ts';
 import { EXCLUSIVE } from '../../src/registry/index.ts';
 import { holderOf, mayHold, termsOf, valueOf, type ModelPlace } from './lock-model.ts';
-import { TxnModel, TxnRejected, type TxnHost } from './txn-model.ts';
+import { expiryOf, TxnModel, TxnRejected, type TxnHost } from './txn-model.ts';
 
 type Command<Type> = Extract<RegistryCommand, { type: Type }>;
 
@@ -74,10 +74,14 @@ function derivedOf(session: number): LeaseId {
 
 /** Whether only the newest level has the command, or a part of it. */
 function needsLeases(command: RegistryCommand): boolean {
-  if (command.type !== 'txn') return command.type === 'openLease';
+  if (command.type !== 'txn') return command.type === 'openLease' || 'keepTtl' in command;
   if (command.compares.some(({ target }) => target === 'lease')) return true;
   return [...command.success, ...command.failure].some(
-    (op) => op.type === 'leasePut' || (op.type === 'txn' && needsLeases(op)),
+    (op) =>
+      op.type === 'leasePut' ||
+      op.type === 'expire' ||
+      'keepTtl' in op ||
+      (op.type === 'txn' && needsLeases(op)),
   );
 }
 
@@ -256,7 +260,7 @@ export class Model implements TxnHost {
     if (this.lockedToOthers(header, key)) return error('locked');
     if (lock && this.#conflicts(header, key, EXCLUSIVE)) return error('lock-conflict');
     if (lock && this.queue(key).length === 0) this.#join(header, key, EXCLUSIVE, NO_BYTES);
-    const expiresAt = ttlMs === 0 ? undefined : this.time + ttlMs;
+    const expiresAt = expiryOf(this, command);
     this.write(header, { key, value, expiresAt, session: ephemeral ? session : (0 as SessionId) });
     const revision = this.#commit();
     return { type: 'key', revision, view: this.view(key) };

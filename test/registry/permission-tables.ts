@@ -106,11 +106,13 @@ export const COMMANDS: Table<RegistryCommand> = {
         compares: [],
         success: [
           { ...leasePut, key: 'o', value: NONE, lease: leaseWith(SESSION), isSession: true },
+          { type: 'expire', key: 'e', ttlMs: 1 },
         ],
         failure: [],
       },
       'write key o',
       'session 12',
+      'write key e',
     ],
     [
       {

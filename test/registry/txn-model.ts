@@ -41,7 +41,10 @@ export interface TxnHost {
   remove(key: string): void;
 }
 
-type Change = Extract<TxnOp, { type: 'put' | 'leasePut' | 'increment' | 'delete' | 'deleteRange' }>;
+type Change = Extract<
+  TxnOp,
+  { type: 'put' | 'leasePut' | 'expire' | 'increment' | 'delete' | 'deleteRange' }
+>;
 
 const NONE = '0000000000000000' as LeaseId;
 
@@ -61,6 +64,14 @@ function insist(condition: boolean, code: RegistryErrorCode): void {
 function asksForPlace({ start, end, target, operator, operand }: TxnCompare): boolean {
   const isOneKey = end === `${start}\0`;
   return isOneKey && target === 'createRevision' && operator === 'equal' && operand !== 0;
+}
+
+export function expiryOf(
+  { keys, time }: TxnHost,
+  { key, ttlMs, keepTtl }: { key: string; ttlMs: number; keepTtl?: true },
+): number | undefined {
+  if (keepTtl && keys.has(key)) return keys.get(key)!.expiresAt;
+  return ttlMs === 0 ? undefined : time + ttlMs;
 }
 
 export class TxnModel {
@@ -106,7 +117,7 @@ export class TxnModel {
         const validTtl = Number.isInteger(ttlMs) && ttlMs >= 0 && ttlMs <= limits.maxTtlMs;
         insist(validTtl && (this.#header.session !== 0 || !ephemeral), 'invalid-argument');
       }
-      if (op.type === 'leasePut') {
+      if (op.type === 'leasePut' || op.type === 'expire') {
         const { ttlMs } = op;
         const validTtl = Number.isInteger(ttlMs) && ttlMs >= 0 && ttlMs <= limits.maxTtlMs;
         insist(validTtl, 'invalid-argument');
@@ -166,12 +177,18 @@ export class TxnModel {
         return { type: 'delete', view };
       }
       case 'put': {
-        const expiresAt = op.ttlMs === 0 ? undefined : host.time + op.ttlMs;
+        const expiresAt = expiryOf(host, op);
         const session = op.ephemeral ? this.#header.session : (0 as KeyRecord['session']);
         return this.#put({ key: op.key, value: op.value, session, expiresAt });
       }
       case 'leasePut':
         return this.#leasePut(op);
+      case 'expire': {
+        const record = host.keys.get(op.key);
+        insist(!host.lockedToOthers(this.#header, op.key), 'locked');
+        if (record !== undefined) this.#put({ ...record, expiresAt: expiryOf(host, op) });
+        return { type: 'count', count: record === undefined ? 0 : 1 };
+      }
       case 'increment': {
         const record = host.keys.get(op.key);
         const text = record === undefined ? '0' : Buffer.from(record.value).toString('latin1');
@@ -189,7 +206,7 @@ export class TxnModel {
   }
 
   #leasePut(op: Extract<TxnOp, { type: 'leasePut' }>): TxnOpResult {
-    const { key, value, ttlMs, lease, isSession } = op;
+    const { key, value, lease, isSession } = op;
     const host = this.#host;
     const before = host.keys.get(key);
     insist(!host.lockedToOthers(this.#header, key), 'locked');
@@ -199,7 +216,7 @@ export class TxnModel {
       session = lease === NONE ? (0 as SessionId) : host.sessionWith(lease, isSession);
       insist(session !== undefined, 'session-expired');
     }
-    const expiresAt = ttlMs === 0 ? undefined : host.time + ttlMs;
+    const expiresAt = expiryOf(host, op);
     const result = this.#put({ key, value: value ?? before!.value, session: session!, expiresAt });
     if (isSession || this.#header.sequence !== 0) return result;
     return { type: 'put', view: { record: undefined, lock: undefined } };

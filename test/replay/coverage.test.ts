@@ -38,6 +38,7 @@ import { sampleCommands } from './scenarios/samples.ts';
 const OPERATIONS: Readonly<Record<TxnOp['type'], TxnOp>> = {
   put: put('k'),
   leasePut: leasePut('k'),
+  expire: { type: 'expire', key: 'k', ttlMs: 1 },
   increment: { type: 'increment', key: 'k', by: 1 },
   delete: remove('k'),
   deleteRange: { type: 'deleteRange', ...oneKey('k') },

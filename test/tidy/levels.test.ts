@@ -39,6 +39,9 @@ const NEGOTIATION: Readonly<Record<string, number>> = {
   'src/registry/state-machine.ts': 1,
   'src/server/registry-service.ts': 2,
   'src/server/requests/command-rules.ts': 1,
+  // A command names the level that it needs.
+  'src/client/link/errors.ts': 1,
+  'src/client/link/write-batcher.ts': 1,
 };
 
 const files = sourceFiles().filter(

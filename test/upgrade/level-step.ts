@@ -2,9 +2,10 @@
  * The level of a cluster, if the new release has levels: nodes hold the old release's level until
  * all are upgraded, and then it is raised, under load.
  */
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { FIRST_LEVEL } from '../../src/base/index.ts';
+import { FIRST_LEVEL, supports } from '../../src/base/index.ts';
 import type { Registry } from '../../src/client/index.ts';
 import { cliOf, type Build } from './builds.ts';
 import type { Nodes } from './nodes.ts';
@@ -48,9 +49,25 @@ export async function checkWaiting(nodes: Nodes, build: Build, olderId: string):
   const { level, newestLevel, waitsFor, members } = await levelOf(nodes, build);
   const { newestLevel: known = FIRST_LEVEL } = members.find(({ id }) => id === olderId) ?? {};
   const isNamed = waitsFor?.startsWith(`${olderId} runs release`) === true;
-  if (level === known && isNamed === known < newestLevel) return;
+  if (level === known && isNamed === known < newestLevel) {
+    return await nodes.withClient(nodes.cluster.ids, ({ registry }) => checkTtls(registry, level));
+  }
   const older = `${olderId} knows level ${known}`;
   throw new Error(`level ${level} of ${newestLevel} waits for ${waitsFor}, and ${older}`);
+}
+
+/** Below its level `expire` fails clearly, and the writes of the same tick succeed. */
+async function checkTtls(registry: Registry, level: number): Promise<void> {
+  const key = 'ttls/tries';
+  await registry.increment(key, 1, { ttl: '1h' });
+  const [, expired] = await Promise.all([
+    registry.increment(key),
+    registry.expire(key, '2h').catch((error: Error) => error.message),
+    registry.increment(key),
+  ]);
+  assert.match(`${expired}`, supports(level, 'expire') ? /^true$/ : /level 7/);
+  const record = await registry.delete(key);
+  assert.ok(record?.text() === '3' && record.expiresAt !== undefined);
 }
 
 /** Many writes at once, from before the level rises until after it: each happens once. */
@@ -95,6 +112,7 @@ export async function raiseLevel(
       const listed = await ask('list', LOCK);
       if (listed !== '') throw new Error(`\`list\` printed ${listed}`);
       await lock.unlock();
+      await checkTtls(registry, newestLevel);
     }),
   );
   await step('a limit is set while the cluster runs', () =>

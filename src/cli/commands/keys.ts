@@ -1,4 +1,4 @@
-/** The commands put, get, delete, list and persist. */
+/** The commands put, get, delete, list, increment, expire and persist. */
 import type { Command } from 'commander';
 import type { LockRef, op, Operation, Registry, RegistryRecord } from '../../client/index.ts';
 import {
@@ -67,11 +67,20 @@ async function asHolder<Result>(
   throw rejected('not-held', `${text}: acquire the lock again, and then read the key again`);
 }
 
+interface TtlFlag {
+  readonly ttl?: string;
+}
+
+function ttlFlag({ ttl }: TtlFlag): TtlFlag {
+  return ttl === undefined ? {} : { ttl: `${ttlOption(ttl)}ms` };
+}
+
 function addPut(program: Command): void {
   program
     .command('put <key> <value>')
     .description('store a value ("-" reads it from stdin), and print OK and the new revision')
     .option('--ttl <duration>', 'expire the key after this time, for example 10s or 5m')
+    .option('--keep-ttl', 'keep the TTL of an existing key; --ttl is then only for a new one')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
     .option(...TOKEN)
     .option('--ephemeral', 'delete the key when the session given by --session ends')
@@ -83,11 +92,12 @@ function addPut(program: Command): void {
       if (options.ephemeral === true && options.session === undefined) {
         throw usageError('--ephemeral needs --session: the key ends with that session');
       }
-      const ttl = options.ttl === undefined ? {} : { ttl: `${ttlOption(options.ttl)}ms` };
+      const ttl = ttlFlag(options);
       const holder = holderIn(options);
       const bytes = value === '-' ? await readStdin() : value;
       await withClient(command, async ({ client, options: { format } }) => {
-        const terms = { ...ttl, ephemeral: options.ephemeral === true };
+        const keepTtl = options.keepTtl === true;
+        const terms = { ...ttl, keepTtl, ephemeral: options.ephemeral === true };
         const record =
           holder === undefined
             ? await client.registry.put(key, bytes, { ...terms, ...sessionFlag(options) })
@@ -179,6 +189,42 @@ function addDelete(program: Command): void {
     });
 }
 
+function addIncrement(program: Command): void {
+  program
+    .command('increment <key> [by]')
+    .description('add to a whole number, 1 by default, and print the sum; no key counts as 0')
+    .option('--ttl <duration>', 'if this creates the key, expire it after this time')
+    .option('--session <id>', 'act as this session, for example as the holder of the lock')
+    .addHelpText(
+      'after',
+      examples('holdfast increment tries/ada --ttl 1m', 'holdfast increment stock/7 -2'),
+    )
+    .action(async (key: string, by = '1', flags: SessionFlag & TtlFlag, command: Command) => {
+      if (!/^-?\d+$/.test(by)) throw usageError(`increment takes a whole number, not '${by}'`);
+      const terms = { ...ttlFlag(flags), ...sessionFlag(flags) };
+      await withClient(command, async ({ client, options: { format } }) => {
+        const sum = await client.registry.increment(key, Number(by), terms);
+        printResult(format, { sum }, String(sum));
+      });
+    });
+}
+
+function addExpire(program: Command): void {
+  program
+    .command('expire <key> <ttl>')
+    .description('give a key a new TTL; exit 1 when there is no such key')
+    .option('--session <id>', 'act as this session, for example as the holder of the lock')
+    .addHelpText('after', examples('holdfast expire logins/7 30m'))
+    .action(async (key: string, ttl: string, flags: SessionFlag, command: Command) => {
+      const ttlMs = ttlOption(ttl, 'expire');
+      await withClient(command, async ({ client, options: { format } }) => {
+        const exists = await client.registry.expire(key, `${ttlMs}ms`, sessionFlag(flags));
+        if (!exists) throw notFound(key);
+        printResult(format, { key, ttlMs }, 'OK');
+      });
+    });
+}
+
 function addPersist(program: Command): void {
   program
     .command('persist <key>')
@@ -246,5 +292,7 @@ export function addKeyCommands(program: Command): void {
   addGet(program);
   addDelete(program);
   addList(program);
+  addIncrement(program);
+  addExpire(program);
   addPersist(program);
 }

@@ -27,8 +27,9 @@ Each argument, or each line of stdin, is a statement. Put words with spaces in "
   if exists KEY          if absent KEY
   then OPERATION         else OPERATION
 Operations:
-  put KEY VALUE [TTL]    increment KEY [BY]    delete KEY    delete-prefix PREFIX
-  get KEY                list [PREFIX]         count [PREFIX]
+  put KEY VALUE [TTL|keep-ttl]    increment KEY [BY [TTL]]    expire KEY TTL
+  delete KEY                      delete-prefix PREFIX
+  get KEY                         list [PREFIX]               count [PREFIX]
 All changes are applied in one revision, or none is. Exit 0 when the then branch ran, 1 when the
 else branch ran.
 
@@ -111,12 +112,13 @@ function printOutcome(format: Format, outcome: Outcome, ops: readonly TypedOp[])
 }
 
 function resultJson(result: OpOutcome): unknown {
-  if (result === undefined || typeof result === 'number') return result ?? null;
+  if (typeof result !== 'object') return result ?? null;
   return 'records' in result ? result.records.map(recordJson) : recordJson(result);
 }
 
 function resultText(name: string | undefined, result: OpOutcome): string {
-  if (result === undefined) return '-';
+  if (result === undefined || result === false) return '-';
+  if (result === true) return 'OK';
   if (typeof result === 'number') return String(result);
   if ('records' in result) return result.records.map(keyAndValue).join('\n');
   if (name === 'put') return `OK ${result.modRevision}`;
@@ -134,10 +136,12 @@ function addCas(program: Command): void {
       'compare and swap: if the key has the old value, put the new one and print OK and its ' +
         'revision; otherwise exit 1',
     )
+    .option('--keep-ttl', "keep the key's TTL, which is otherwise removed")
     .addHelpText('after', examples('holdfast cas config/rate 100 200'))
-    .action(async (key: string, old: string, value: string, _, command: Command) => {
+    .action(async (key: string, old: string, value: string, flags, command: Command) => {
+      const terms = { keepTtl: flags.keepTtl === true };
       await withClient(command, async ({ client, options: { format } }) => {
-        const { swapped, record } = await client.registry.compareAndSwap(key, old, value);
+        const { swapped, record } = await client.registry.compareAndSwap(key, old, value, terms);
         if (!swapped || record === undefined) {
           const found = record === undefined ? 'is absent' : `is '${valueForPeople(record.value)}'`;
           throw rejected('not-swapped', `'${key}' ${found}, not '${old}'`);

@@ -23,6 +23,11 @@ export interface PutOptions extends CallOptions {
   readonly ttl?: Duration;
   /** Store the key without a TTL, even if the registry has a `defaultTtl`. */
   readonly persist?: boolean;
+  /**
+   * If the key exists, keep its TTL or its lack of one. `ttl`, `persist` and `defaultTtl` then
+   * apply only when the put creates the key. Requires cluster level 7.
+   */
+  readonly keepTtl?: boolean;
   /** Delete the key when the session of this call ends. */
   readonly ephemeral?: boolean;
   /**
@@ -37,6 +42,18 @@ export interface PutOptions extends CallOptions {
 export interface WriteOptions extends CallOptions {
   /** Make the call in this session instead of the registry's own. */
   readonly session?: SessionRef;
+}
+/** Options of `increment`. */
+export interface IncrementOptions extends WriteOptions {
+  /** The TTL of the key if this call creates it. An existing key keeps its own. */
+  readonly ttl?: Duration;
+}
+/** Options of `update`. Its `timeout` covers all attempts, and the wait for earlier updates. */
+export interface UpdateOptions extends WriteOptions {
+  /** The TTL of the key if this call creates it. An existing key keeps its own. */
+  readonly ttl?: Duration;
+  /** Create the key without a TTL, even if the registry has a `defaultTtl`. */
+  readonly persist?: boolean;
 }
 /** Options of `get`. */
 export interface GetOptions extends ReadOptions {

@@ -1,19 +1,21 @@
 /** The interface of a registry, which embedded nodes and network clients share. */
 
 import type { ClusterAccess } from './access.ts';
-import type { CallOptions, Codec, Key, Value } from './common.ts';
+import type { CallOptions, Codec, Duration, Key, Value } from './common.ts';
 import type { Election } from './elections.ts';
 import type { HashTree } from './hash-trees.ts';
 import type { ChangesOptions, ChangesPage, KnownSession, Timeline } from './history.ts';
 import type {
   CountOptions,
   GetOptions,
+  IncrementOptions,
   ListOptions,
   ListPage,
   LockRef,
   PutOptions,
   ReadOptions,
   RegistryRecord,
+  UpdateOptions,
   WriteOptions,
 } from './keys.ts';
 import type { ClusterLimits } from './limits.ts';
@@ -86,6 +88,14 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * holds the lock with the key's name.
    */
   delete(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
+  /**
+   * Gives a key a new TTL, counted from this write, without transferring its value. Resolves to
+   * false, and creates nothing, when there is no such key. Rejects with `locked` while another
+   * session holds the lock with the key's name. Requires cluster level 7.
+   * @example
+   * const isLoggedIn = await registry.expire('logins/7', '30m');
+   */
+  expire(key: Key, ttl: Duration, options?: WriteOptions): Promise<boolean>;
   /** Removes the TTL of a key. Resolves to undefined when there is no such key. */
   persist(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /** Another name for `persist`. */
@@ -141,13 +151,31 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   putIfAbsent(key: Key, value: Value | object, options?: SwapOptions): Promise<SwapOutcome>;
   /**
    * Adds to an integer stored as decimal text, and resolves to the sum. An absent key counts as 0.
-   * The key keeps its TTL and session. Rejects with `invalid-argument` if the value is not an
-   * integer.
+   * An existing key keeps its TTL and session. A new one gets `ttl`, and never the `defaultTtl`.
+   * Rejects with `invalid-argument` if the value is not an integer.
    *
    * @example
    * const ticket = await registry.increment('tickets/next');
+   * const tries = await registry.increment('tries/ada', 1, { ttl: '1m' });
    */
-  increment(key: Key, by?: number, options?: WriteOptions): Promise<number>;
+  increment(key: Key, by?: number, options?: IncrementOptions): Promise<number>;
+  /**
+   * Reads a key, calls `change` with its record or undefined, and stores the result unless the key
+   * has changed meanwhile. Then it tries again, so `change` may run several times, and should have
+   * no side effects. The key keeps its TTL and session. Resolves to the new record. If `change`
+   * returns undefined, nothing is written, and the call resolves to what it read.
+   *
+   * A client's updates of one key run in turn. The call rejects with the error of `change`, or with
+   * `timeout` at its deadline. A key with a TTL requires cluster level 7.
+   *
+   * @example
+   * await registry.update('notes/7', (record) => `${record?.text() ?? ''}one more line\n`);
+   */
+  update<Next extends Value | object | undefined>(
+    key: Key,
+    change: (record: RegistryRecord | undefined) => Next | Promise<Next>,
+    options?: UpdateOptions,
+  ): Promise<RegistryRecord | Extract<Next, undefined>>;
   /**
    * Deletes all keys with this prefix in one revision and resolves to their number. Deletes nothing
    * and rejects with `locked` when another session holds the lock of one of them, and with

@@ -41,6 +41,11 @@ export interface OperationPutOptions {
   readonly ttl?: Duration;
   /** Store the key without a TTL, even if the registry has a `defaultTtl`. */
   readonly persist?: boolean;
+  /**
+   * If the key exists, keep its TTL or its lack of one. `ttl`, `persist` and `defaultTtl` then
+   * apply only when the put creates the key. Requires cluster level 7.
+   */
+  readonly keepTtl?: boolean;
   /** Delete the key when the session of this call ends. */
   readonly ephemeral?: boolean;
   /**

@@ -1,8 +1,16 @@
 /** A registry for values of one type, which a codec converts to and from bytes. */
 
 import type { Accepted } from './accepted.ts';
-import type { Key } from './common.ts';
-import type { GetOptions, ListOptions, PutOptions, RegistryRecord, WriteOptions } from './keys.ts';
+import type { Duration, Key } from './common.ts';
+import type {
+  GetOptions,
+  IncrementOptions,
+  ListOptions,
+  PutOptions,
+  RegistryRecord,
+  UpdateOptions,
+  WriteOptions,
+} from './keys.ts';
 import type { SwapOptions } from './transactions.ts';
 import type {
   Watch,
@@ -69,6 +77,26 @@ export interface TypedRegistry<T> {
   /** Rejects with `invalid-value`, and sends nothing, if the codec cannot encode the value. */
   put(key: Key, value: Accepted<T>, options?: PutOptions): Promise<TypedRecord<T>>;
   delete(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined>;
+  expire(key: Key, ttl: Duration, options?: WriteOptions): Promise<boolean>;
+  persist(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined>;
+  /** For a codec that stores numbers as decimal text, like JSON. It does not see the sum. */
+  increment(
+    this: TypedRegistry<number>,
+    key: Key,
+    by?: number,
+    options?: IncrementOptions,
+  ): Promise<number>;
+  /**
+   * Like `Registry.update`, but `change` gets the value.
+   * @example
+   * const carts = registry.as(codecs.schema(z.array(z.string())));
+   * await carts.update('carts/7', (items = []) => [...items, 'tea']);
+   */
+  update<Next extends Accepted<T> | undefined>(
+    key: Key,
+    change: (value: T | undefined) => Next | Promise<Next>,
+    options?: UpdateOptions,
+  ): Promise<TypedRecord<T> | Extract<Next, undefined>>;
   list(options?: TypedListOptions): Promise<TypedPage<T>>;
   records(options?: TypedListOptions): AsyncIterable<TypedRecord<T>>;
   compareAndSwap(

@@ -9,10 +9,12 @@ import type { RegistryCommand, TxnOp } from '../../registry/schema/index.ts';
 export function dependsOnOtherSession(command: RegistryCommand | TxnOp): boolean {
   switch (command.type) {
     case 'leasePut':
+      return command.lease !== undefined;
     case 'closeSession':
       return true;
     case 'txn':
       return [...command.success, ...command.failure].some(dependsOnOtherSession);
+    case 'expire':
     case 'increment':
     case 'get':
     case 'range':

@@ -44,7 +44,7 @@ export function putKey(
 ): Promise<RegistryRecord> {
   try {
     const deadline = calls.deadline(options, 'put');
-    const command = {
+    const plain = {
       type: 'put',
       key: encodeKey(key),
       value: encodeValue(value),
@@ -52,6 +52,7 @@ export function putKey(
       ephemeral: options.ephemeral === true,
       lock: options.lock === true,
     } as const;
+    const command: PutCommand = options.keepTtl === true ? { ...plain, keepTtl: true } : plain;
     const { session } = options;
     const fenced = locks.fences.ofKey(command, session);
     if (fenced instanceof Promise) return fenced;

@@ -5,9 +5,11 @@ import {
   knownErrorCode,
   MalformedBytesError,
   oneLine,
+  releaseOf,
   type Outcome,
 } from '../../base/index.ts';
 import type { Response } from '../../protocol/index.ts';
+import { levelForCommand } from '../../registry/schema/index.ts';
 import { MAX_REASON_CHARS } from '../../wire/index.ts';
 import { withRemedy } from './limit-remedy.ts';
 import type { StopSignal } from '../time/waiting.ts';
@@ -27,6 +29,19 @@ export function errorFromWire(response: Extract<Response, { type: 'error' }>): H
     text,
     leader === '' ? { outcome, fields } : { outcome, fields, leader },
   );
+}
+
+/**
+ * Rewords the rejection of a command that is beyond the cluster's level. A node of an older release
+ * does not know that level, and calls the command malformed.
+ */
+export function withLevel(error: HoldfastError, command: Uint8Array, level: number): HoldfastError {
+  const needed = levelForCommand(command);
+  if (error.code !== 'invalid-command' || level === 0 || needed <= level) return error;
+  const rule = `this needs cluster level ${needed}, but it is at ${level}`;
+  const remedy = `\`holdfast level\` shows what it waits for, usually an upgrade of a member`;
+  const text = `${rule}; ${remedy} to ${releaseOf(needed)}`;
+  return new HoldfastError(error.code, text, { outcome: error.outcome });
 }
 
 /** Returns the error for a call whose signal aborted while it was in progress. */

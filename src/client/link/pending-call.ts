@@ -4,7 +4,7 @@ import type { Request, Response } from '../../protocol/index.ts';
 import type { Expiring } from '../time/deadlines.ts';
 import type { StopSignal } from '../time/waiting.ts';
 import { type Connection, type Exchange } from './connection.ts';
-import { abortedBy, copyOf, errorFromWire, TRANSIENT_CODES } from './errors.ts';
+import { abortedBy, copyOf, errorFromWire, withLevel, TRANSIENT_CODES } from './errors.ts';
 import { attemptOf, type CallOutcome, type LinkCall } from './link.ts';
 
 /** The methods of a link that a `PendingCall` uses. */
@@ -113,7 +113,9 @@ export class PendingCall implements Exchange, Expiring {
     const error = errorFromWire(response);
     if (error.outcome === 'not-applied') this.#possibleAttempts--;
     if (connection !== undefined) this.#host.rejected(connection, error);
-    this.#rejected(error);
+    const { request } = this.call;
+    const level = connection?.level ?? 0;
+    this.#rejected(request.type === 'propose' ? withLevel(error, request.command, level) : error);
   }
 
   lost(reason: string): void {

@@ -1,6 +1,11 @@
 /** Batches the writes that a program makes in one tick into one request. */
 import { supports, type HoldfastError } from '../../base/index.ts';
-import { encodeBatch, MAX_PART_BYTES, splitResults } from '../../registry/schema/index.ts';
+import {
+  encodeBatch,
+  levelForCommand,
+  MAX_PART_BYTES,
+  splitResults,
+} from '../../registry/schema/index.ts';
 import { onAbort, queueMicrotask } from '../../system/index.ts';
 import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
@@ -72,7 +77,9 @@ export function mayBeBatched(call: LinkCall, level: number): call is BatchableCa
     joins === true &&
     supports(level, 'batches') &&
     request.type === 'propose' &&
-    request.command.length <= MAX_PART_BYTES
+    request.command.length <= MAX_PART_BYTES &&
+    // A node of an older release would reject the whole batch.
+    levelForCommand(request.command) <= level
   );
 }
 

@@ -17,8 +17,11 @@ import {
 } from '../values/records.ts';
 import { countQuery, limited, listQuery } from '../calls/reads.ts';
 import { ttlOf } from '../values/settings.ts';
-import type { Key, Value } from '../api/common.ts';
-import type { CountOptions, RegistryRecord } from '../api/keys.ts';
+import { readTtl } from '../values/ttl.ts';
+import { rejectSurplusArguments, warnOfCallOptions } from './builder-arguments.ts';
+import { compare } from './compares.ts';
+import type { Duration, Key, Value } from '../api/common.ts';
+import type { CountOptions, IncrementOptions, RegistryRecord } from '../api/keys.ts';
 import type {
   BranchOutcome,
   Branches,
@@ -73,7 +76,8 @@ export function putOperation(
   options: OperationPutOptions,
 ): Operation<RegistryRecord> {
   const ephemeral = options.ephemeral === true;
-  const fixed = { key: encodeKey(key), value: encodeValue(value) };
+  const kept = options.keepTtl === true ? ({ keepTtl: true } as const) : undefined;
+  const fixed = { key: encodeKey(key), value: encodeValue(value), ...kept };
   const ttl = ttlOf(options);
   const lease = ownerOf(options);
   return {
@@ -93,6 +97,53 @@ function ownerOf({ owner, ephemeral }: OperationPutOptions): LeaseId | undefined
   if (id !== 0 && ephemeral !== true) return leaseWith(id);
   const rule = id === 0 ? 'owner is 0: it must be a session id' : 'give either ephemeral or owner';
   throw new HoldfastError('invalid-argument', rule);
+}
+
+/** Builds a put that keeps the TTL and the session of a key, which must still be as it was read. */
+export function replaceOperation(
+  before: RegistryRecord,
+  value: Value | object,
+): Operation<RegistryRecord> {
+  // Only what the key has is asked for, so that other keys can be replaced at every level.
+  const kept = before.expiresAt === undefined ? undefined : ({ keepTtl: true } as const);
+  const put = { key: encodeKey(before.keyBytes), value: encodeValue(value), ttlMs: 0, ...kept };
+  return operation(
+    before.session === undefined
+      ? { type: 'put', ...put, ephemeral: false }
+      : { type: 'leasePut', ...put, lease: undefined, isSession: true },
+    readPut,
+  );
+}
+
+/** Builds a read of a key that has just changed: its `ttlMs` counts from that change. */
+export function rereadOperation(key: Key): Operation<RegistryRecord | undefined> {
+  return operation({ type: 'get', key: encodeKey(key) }, (result) => {
+    const view = viewIn(result);
+    return viewToReadRecord(view, view.record?.time);
+  });
+}
+
+/** Builds an increment. With a TTL it is a transaction that puts an absent key instead. */
+export function incrementOperation(
+  key: Key,
+  by: number,
+  ttl: Duration | undefined,
+): Operation<RegistryRecord> {
+  if (!Number.isSafeInteger(by)) {
+    const message =
+      typeof by === 'object'
+        ? 'increment takes a number before its options: write increment(key, 1, options)'
+        : `increment by ${String(by)}: it must be a whole number below 2^53`;
+    throw new HoldfastError('invalid-argument', message);
+  }
+  const add = { type: 'increment', key: encodeKey(key), by } as const;
+  if (ttl === undefined) return operation(add, readPut);
+  const value = encodeValue(`${by}`);
+  const put = { type: 'put', key: add.key, value, ttlMs: readTtl(ttl), ephemeral: false } as const;
+  return operation(
+    { type: 'txn', compares: [compare.absent(key).encoded], success: [put], failure: [add] },
+    (result) => readPut(resultAs(result, 'txn').results[0]!),
+  );
 }
 
 /** Wraps a state machine command as an operation. The result is what the machine returned. */
@@ -120,15 +171,22 @@ export const op = {
   },
   /**
    * Adds to an integer stored as decimal text. An absent key counts as 0. The result is the new
-   * record.
+   * record. With `ttl`, which only a new key gets, it counts as four operations, nested once.
    */
-  increment: (key: Key, by = 1): Operation<RegistryRecord> => {
-    if (!Number.isSafeInteger(by)) {
-      const message = `increment by ${String(by)}: it must be a whole number below 2^53`;
-      throw new HoldfastError('invalid-argument', message);
-    }
-    return operation({ type: 'increment', key: encodeKey(key), by }, readPut);
+  increment: (
+    key: Key,
+    by = 1,
+    options: Pick<IncrementOptions, 'ttl'> = {},
+  ): Operation<RegistryRecord> => {
+    knownOptions('op.increment', options);
+    return incrementOperation(key, by, options.ttl);
   },
+  /** Gives a key a new TTL. The result is false if there is no such key. */
+  expire: (key: Key, ttl: Duration): Operation<boolean> =>
+    operation(
+      { type: 'expire', key: encodeKey(key), ttlMs: readTtl(ttl) },
+      (result) => resultAs(result, 'count').count > 0,
+    ),
   /** Deletes a key. The result is the deleted record, or undefined if there was none. */
   delete: (key: Key): Operation<RegistryRecord | undefined> =>
     operation({ type: 'delete', key: encodeKey(key) }, (result) =>
@@ -152,6 +210,7 @@ export const op = {
     options: OperationListOptions = {},
   ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> => {
     knownOptions('list', options);
+    warnOfCallOptions('list', options);
     const { limit } = options;
     return operation(listQuery(options), (result) => {
       const range = resultAs(result, 'range');
@@ -164,6 +223,7 @@ export const op = {
   },
   count: (options: CountOptions = {}): Operation<number> => {
     knownOptions('count', options);
+    warnOfCallOptions('count', options);
     return operation(countQuery(options), (result) => resultAs(result, 'count').count);
   },
   /** Nests a transaction. Its conditions also check the state before the outermost transaction. */
@@ -175,3 +235,16 @@ export const op = {
     read: (result) => branches.read(resultAs(result, 'txn')),
   }),
 };
+
+rejectSurplusArguments(op, {
+  put: ['key', 'value', 'options'],
+  increment: ['key', 'by', 'options'],
+  expire: ['key', 'ttl'],
+  delete: ['key'],
+  deletePrefix: ['prefix'],
+  deleteRange: ['from', 'to'],
+  get: ['key'],
+  list: ['options'],
+  count: ['options'],
+  txn: ['branches'],
+});

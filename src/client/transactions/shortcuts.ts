@@ -1,12 +1,19 @@
 /** Common transactions, each as one function. */
 import { HoldfastError, isBytes } from '../../base/index.ts';
+import type { TxnCommand } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { compare } from './compares.ts';
-import { op, putOperation } from './operations.ts';
+import { incrementOperation, op, putOperation } from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
-import type { Key, Value } from '../api/common.ts';
-import type { WriteOptions } from '../api/keys.ts';
-import type { Comparison, Expected, SwapOptions, SwapOutcome } from '../api/transactions.ts';
+import type { Duration, Key, Value } from '../api/common.ts';
+import type { IncrementOptions, WriteOptions } from '../api/keys.ts';
+import type {
+  Comparison,
+  Expected,
+  Operation,
+  SwapOptions,
+  SwapOutcome,
+} from '../api/transactions.ts';
 
 export async function compareAndSwap(
   commit: Commit,
@@ -16,7 +23,7 @@ export async function compareAndSwap(
   options: SwapOptions,
 ): Promise<SwapOutcome> {
   knownOptions('swap', options);
-  const { ttl: _t, persist: _p, ephemeral: _e, owner: _o, ...sending } = options;
+  const { ttl: _t, persist: _p, keepTtl: _k, ephemeral: _e, owner: _o, ...sending } = options;
   const outcome = await transaction(commit)
     .if(comparisonOf(key, expected))
     .then(putOperation(key, value, options))
@@ -43,10 +50,21 @@ export async function increment(
   commit: Commit,
   key: Key,
   by: number,
-  options: WriteOptions,
+  options: IncrementOptions,
 ): Promise<number> {
-  const { results } = await transaction(commit).then(op.increment(key, by)).commit(options);
-  return Number(results[0]?.text());
+  knownOptions('increment', options);
+  const record = await commitOne(commit, incrementOperation(key, by, options.ttl), options);
+  return Number(record.text());
+}
+
+export async function expire(
+  commit: Commit,
+  key: Key,
+  ttl: Duration,
+  options: WriteOptions,
+): Promise<boolean> {
+  knownOptions('write', options);
+  return await commitOne(commit, op.expire(key, ttl), options);
 }
 
 export async function deletePrefix(
@@ -54,6 +72,21 @@ export async function deletePrefix(
   prefix: Key,
   options: WriteOptions,
 ): Promise<number> {
-  const { results } = await transaction(commit).then(op.deletePrefix(prefix)).commit(options);
-  return results[0] ?? 0;
+  knownOptions('write', options);
+  return await commitOne(commit, op.deletePrefix(prefix), options);
+}
+
+/** Sends one operation that puts no value. One that is a transaction already is not nested. */
+async function commitOne<Result>(
+  commit: Commit,
+  operation: Operation<Result>,
+  options: WriteOptions,
+): Promise<Result> {
+  const encoded = operation.encode(0);
+  const txn: TxnCommand =
+    encoded.type === 'txn'
+      ? encoded
+      : { type: 'txn', compares: [], success: [encoded], failure: [] };
+  const { succeeded, results } = await commit(() => txn, false, options);
+  return operation.read(txn === encoded ? { type: 'txn', succeeded, results } : results[0]!);
 }

@@ -104,3 +104,10 @@ export function show(value: unknown): string {
   if (typeof value === 'object' && value !== null && !('toString' in value)) return 'an object';
   return typeof value === 'string' ? `'${value}'` : String(value);
 }
+
+/** Checks the function of `update`, in whose place a value is easily passed. */
+export function checkChange(change: unknown): void {
+  if (typeof change === 'function') return;
+  const rule = 'update takes a function that returns the new value';
+  throw new HoldfastError('invalid-argument', `${rule}: to store a value as it is, call put`);
+}

@@ -24,9 +24,11 @@ import type { ChangesOptions } from '../api/history.ts';
 import type {
   CountOptions,
   GetOptions,
+  IncrementOptions,
   ListOptions,
   PutOptions,
   ReadOptions,
+  UpdateOptions,
   WriteOptions,
 } from '../api/keys.ts';
 import type { AcquireOptions, LockOptions, LocksOptions, WithLockOptions } from '../api/locks.ts';
@@ -64,7 +66,7 @@ const list: Names<ListOptions> = {
   sortBy: true,
   descending: true,
 };
-const keyPut = { ttl: true, persist: true, ephemeral: true } as const;
+const keyPut = { ttl: true, persist: true, keepTtl: true, ephemeral: true } as const;
 const operationPut: Names<OperationPutOptions> = { ...keyPut, owner: true };
 const waiting = { try: true, wait: true, metadata: true, lockDelay: true } as const;
 const hold = { ...waiting, mode: true, limit: true, permits: true } as const;
@@ -162,6 +164,9 @@ export type KindOfCall =
   | 'list'
   | 'put'
   | 'op.put'
+  | 'increment'
+  | 'op.increment'
+  | 'update'
   | 'swap'
   | 'lock'
   | 'withLock'
@@ -201,6 +206,9 @@ const KNOWN: Readonly<Record<KindOfCall, OptionNames>> = {
   list: optionNames<ListOptions>(list),
   put: optionNames<PutOptions>(put),
   'op.put': optionNames<OperationPutOptions>(operationPut),
+  increment: optionNames<IncrementOptions>({ ...write, ttl: true }),
+  'op.increment': optionNames<Pick<IncrementOptions, 'ttl'>>({ ttl: true }),
+  update: optionNames<UpdateOptions>({ ...write, ttl: true, persist: true }),
   swap: optionNames<SwapOptions>(swap),
   lock: optionNames<LockOptions>(lock),
   withLock: optionNames<WithLockOptions>(withLock),
@@ -259,6 +267,7 @@ const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
     'force',
     'initial',
     'keepAlive',
+    'keepTtl',
     'keysOnly',
     'link',
     'lock',

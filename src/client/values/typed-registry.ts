@@ -1,8 +1,16 @@
 import { HoldfastError } from '../../base/index.ts';
 import { isStandardSchema } from '../../base/standard-schema.ts';
 import { unawaited } from '../../system/index.ts';
-import type { Codec, Key } from '../api/common.ts';
-import type { GetOptions, PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
+import type { Accepted } from '../api/accepted.ts';
+import type { Codec, Duration, Key } from '../api/common.ts';
+import type {
+  GetOptions,
+  IncrementOptions,
+  PutOptions,
+  RegistryRecord,
+  UpdateOptions,
+  WriteOptions,
+} from '../api/keys.ts';
 import type { Registry } from '../api/registry.ts';
 import type { Expected, SwapOptions, SwapOutcome } from '../api/transactions.ts';
 import type {
@@ -21,12 +29,7 @@ import type {
   WatchProgress,
   WatchProgressOptions,
 } from '../api/watches.ts';
-
-/** The methods of a registry that a typed one uses. */
-type UntypedRegistry = Pick<
-  Registry,
-  'get' | 'put' | 'delete' | 'list' | 'records' | 'compareAndSwap' | 'putIfAbsent' | 'watch'
->;
+import { checkChange } from './arguments.ts';
 
 class DecodedRecord<T> implements TypedRecord<T> {
   readonly record: RegistryRecord;
@@ -54,10 +57,10 @@ class DecodedRecord<T> implements TypedRecord<T> {
 
 /** A registry whose values go through a codec. */
 export class CodecRegistry<T> implements TypedRegistry<T> {
-  readonly #registry: UntypedRegistry;
+  readonly #registry: Registry;
   readonly #codec: Codec<T>;
 
-  constructor(registry: UntypedRegistry, codec: Codec<T>) {
+  constructor(registry: Registry, codec: Codec<T>) {
     if (isStandardSchema(codec) && typeof codec.decode !== 'function') {
       throw new HoldfastError(
         'invalid-argument',
@@ -81,6 +84,32 @@ export class CodecRegistry<T> implements TypedRegistry<T> {
 
   async delete(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined> {
     return this.#maybe(await this.#registry.delete(key, options));
+  }
+
+  expire(key: Key, ttl: Duration, options?: WriteOptions): Promise<boolean> {
+    return this.#registry.expire(key, ttl, options);
+  }
+
+  async persist(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined> {
+    return this.#maybe(await this.#registry.persist(key, options));
+  }
+
+  increment(key: Key, by?: number, options?: IncrementOptions): Promise<number> {
+    return this.#registry.increment(key, by, options);
+  }
+
+  async update<Next extends Accepted<T> | undefined>(
+    key: Key,
+    change: (value: T | undefined) => Next | Promise<Next>,
+    options?: UpdateOptions,
+  ): Promise<TypedRecord<T> | Extract<Next, undefined>> {
+    checkChange(change);
+    const encoded = async (record: RegistryRecord | undefined): Promise<Uint8Array | undefined> => {
+      const value = await change(this.#maybe(record)?.data);
+      return value === undefined ? undefined : this.#codec.encode(value as T);
+    };
+    // The record is absent only if `change` returned undefined.
+    return this.#maybe(await this.#registry.update(key, encoded, options))!;
   }
 
   async list(options?: TypedListOptions): Promise<TypedPage<T>> {

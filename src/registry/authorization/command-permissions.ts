@@ -7,7 +7,8 @@ import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { MapCommand } from '../schema/map-types.ts';
 import type { TableCommand } from '../schema/table-types.ts';
-import type { LeasePut, RegistryCommand, TxnCommand, TxnCompare, TxnOp } from '../schema/types.ts';
+import type { LeasePut } from '../schema/put-types.ts';
+import type { RegistryCommand, TxnCommand, TxnCompare, TxnOp } from '../schema/types.ts';
 import type { AuthorizationState } from './authorization-state.ts';
 import {
   ADMIN,
@@ -223,6 +224,7 @@ function permissionsForLeasePut(put: LeasePut, now: AuthorizationState): Require
 function permissionsForOp(op: Exclude<TxnOp, TxnCommand>, now: AuthorizationState): Requirements {
   switch (op.type) {
     case 'put':
+    case 'expire':
       return [named('keys', 'write', op.key)];
     case 'leasePut':
       return permissionsForLeasePut(op, now);

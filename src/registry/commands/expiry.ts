@@ -180,6 +180,7 @@ function addNames({ compares, success, failure }: TxnCommand, names: ByteString[
     switch (op.type) {
       case 'put':
       case 'leasePut':
+      case 'expire':
       case 'increment':
       case 'delete':
       case 'get':

@@ -162,6 +162,10 @@ function growthOfOp(state: RegistryState, op: TxnOp): number {
       return growthOfTxn(state, op);
     case 'increment':
       return growthOfRecord(op.key.length);
+    case 'expire': {
+      const record = state.store.find(op.key)?.live;
+      return record === undefined ? 0 : growthOfRecord(op.key.length + record.valueLength);
+    }
     case 'put':
     case 'leasePut': {
       // A put that keeps the value stores it again, since history holds the earlier version.

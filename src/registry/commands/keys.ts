@@ -11,8 +11,10 @@ import { checkKey, checkKnownKey, checkTtl, checkValue, registryError } from '..
 import { checkPutQuota } from './quotas.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
 import type { KeyVersion } from '../store/key-version.ts';
-import type { PutRequest, RegistryError, RegistryResult } from '../schema/types.ts';
-import { NO_SESSION } from '../schema/basics.ts';
+import type { MvccStore } from '../store/mvcc-store.ts';
+import type { KeyTtl, PutRequest } from '../schema/put-types.ts';
+import type { RegistryError, RegistryResult } from '../schema/types.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 
 export function put(context: ExecutionContext, command: CommandOf<'put'>): RegistryResult {
   const { state } = context;
@@ -52,15 +54,36 @@ export function checkPut(
 /** Writes the key as part of the pending revision, and sets its expiry time and its owner. */
 export function putKey(
   { state: { store }, session, node }: ExecutionContext,
-  { key, value, ttlMs, ephemeral }: PutRequest,
+  request: PutRequest,
 ): KeyVersion {
+  const { key, value, ephemeral } = request;
   return store.put({
     key,
     stored: store.values.store(value),
     session: ephemeral ? session : NO_SESSION,
-    expiresAt: ttlMs === 0 ? undefined : store.time + ttlMs,
+    expiresAt: expiryAfter(store, request),
     node,
   });
+}
+
+/** Returns when a key will expire after a write; undefined for never. */
+export function expiryAfter(
+  store: MvccStore,
+  { key, ttlMs, keepTtl }: KeyTtl & { readonly key: ByteString },
+): number | undefined {
+  const kept = keepTtl === true ? store.find(key)?.live : undefined;
+  if (kept !== undefined) return kept.expiresAt;
+  return ttlMs === 0 ? undefined : store.time + ttlMs;
+}
+
+/** Writes a version of the key that has another expiry time, as part of the pending revision. */
+export function setExpiry(
+  { state: { store }, node }: ExecutionContext,
+  { key, value, session }: KeyVersion,
+  expiresAt: number | undefined,
+): void {
+  // The value is stored again, because two versions must not share memory in a slab.
+  store.put({ key, stored: store.values.store(value), session, expiresAt, node });
 }
 
 /**
@@ -82,7 +105,7 @@ export function remove(context: ExecutionContext, command: CommandOf<'delete'>):
 
 /** Removes a key's TTL. If the key is absent or has no TTL, this succeeds and changes nothing. */
 export function persist(context: ExecutionContext, command: CommandOf<'persist'>): RegistryResult {
-  const { state, node } = context;
+  const { state } = context;
   const { key } = command;
   const record = state.store.find(key)?.live;
   const rejection =
@@ -90,12 +113,7 @@ export function persist(context: ExecutionContext, command: CommandOf<'persist'>
     checkNotLocked(context, key, command.fence) ??
     checkCachedRecord(context, record);
   if (rejection !== undefined) return rejection;
-  if (record?.expiresAt !== undefined) {
-    const { session } = record;
-    // The value is stored again, because two versions must not share memory in a slab.
-    const stored = state.store.values.store(record.value);
-    state.store.put({ key, stored, session, expiresAt: undefined, node });
-  }
+  if (record?.expiresAt !== undefined) setExpiry(context, record, undefined);
   const revision = state.commit();
   return { type: 'key', revision, view: viewOf(context, key) };
 }

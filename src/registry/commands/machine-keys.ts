@@ -7,7 +7,7 @@ import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../s
 import type { FencingToken, KeyView, RegistryError } from '../schema/types.ts';
 import { expireNamed } from './expiry.ts';
 import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
-import { checkPut, putKey } from './keys.ts';
+import { checkPut, expiryAfter, putKey } from './keys.ts';
 import { checkHeld } from './locks.ts';
 
 /** The fields of a key's record that a put sets. */
@@ -66,14 +66,14 @@ export class MachineKeyChanges {
     put: Extract<KeyChange, { type: 'put' }>,
     before: KeyRecord | undefined,
   ): KeyRecord {
-    const expiresAt = this.endOf(put.ttlMs);
+    const expiresAt = this.endOf(put);
     const owner = put.ephemeral ? this.#context.session : NO_SESSION;
     return this.follower({ key: put.key, value: put.value, session: owner, expiresAt }, before);
   }
 
-  /** The expiry time of a key with this TTL. */
-  protected endOf(ttlMs: number): number | undefined {
-    return ttlMs === 0 ? undefined : this.#context.state.store.time + ttlMs;
+  /** The expiry time of a key after this write. */
+  protected endOf(write: Parameters<typeof expiryAfter>[1]): number | undefined {
+    return expiryAfter(this.#context.state.store, write);
   }
 
   /** Builds the record that would replace `before`. Revisions that are not known yet are 0. */

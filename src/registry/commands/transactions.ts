@@ -1,7 +1,7 @@
 import { finish, unreachable } from '../../base/index.ts';
 import { type ExecutionContext, viewOf } from '../execution-context.ts';
 import type { KeyEntry, KeyVersion } from '../store/key-version.ts';
-import { putKey } from './keys.ts';
+import { expiryAfter, putKey, setExpiry } from './keys.ts';
 import { countRange, readRange } from '../queries/ranges.ts';
 import { UNLIMITED } from '../queries/scan.ts';
 import type { OpenMachines } from './machines.ts';
@@ -69,6 +69,7 @@ function* changesOf({ steps }: Plan, machines?: OpenMachines): Generator<LengthC
 function mayTakeLong({ compares, success, failure }: TxnCommand): boolean {
   const isLong = (op: TxnOp): boolean => {
     if (op.type === 'txn') return mayTakeLong(op);
+    if (op.type === 'expire') return true;
     return op.type === 'leasePut' ? op.value === undefined : !('key' in op);
   };
   return !compares.every(isOfOneKey) || success.some(isLong) || failure.some(isLong);
@@ -116,11 +117,16 @@ class Transaction {
         return { type: 'put', view: this.#viewOf(putKey(this.#context, step)) };
       case 'leasePut': {
         // The value is stored again, because two versions must not share memory in a slab.
-        const { key, value = store.find(key)!.live!.value, ttlMs, session } = step;
+        const { key, value = store.find(key)!.live!.value, session } = step;
         const stored = store.values.store(value);
-        const expiresAt = ttlMs === 0 ? undefined : store.time + ttlMs;
+        const expiresAt = expiryAfter(store, step);
         const draft = { key, stored, session, expiresAt, node: this.#context.node };
         return { type: 'put', view: this.#viewOf(store.put(draft)) };
+      }
+      case 'expire': {
+        const record = store.find(step.key)?.live;
+        if (record !== undefined) setExpiry(this.#context, record, expiryAfter(store, step));
+        return { type: 'count', count: record === undefined ? 0 : 1 };
       }
       case 'increment': {
         const { key, sum } = step;

@@ -6,7 +6,8 @@ import { checkKeyRange } from '../queries/ranges.ts';
 import { checkKey, checkTtl, checkValue, registryError, show } from '../limit-checks.ts';
 import type { Steps } from '../steps.ts';
 import { checkPut } from './keys.ts';
-import type { KeyRange, LeasePut, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
+import type { LeasePut } from '../schema/put-types.ts';
+import type { KeyRange, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
 /** Checks all branches, whichever will run, so that the outcome does not depend on stored keys. */
@@ -62,6 +63,8 @@ function checkOp(context: ExecutionContext, op: TxnOp): RegistryError | undefine
       return checkPut(context, op, false);
     case 'leasePut':
       return checkLeasePut(context, op);
+    case 'expire':
+      return checkKey(op.key, context.state) ?? checkTtl(op.ttlMs, context.state.limits);
     case 'increment':
       return checkKey(op.key, context.state) ?? checkStep(op.by);
     case 'delete':
@@ -152,6 +155,7 @@ function addOp(all: Changes, op: Exclude<TxnOp, TxnCommand>): ByteString | undef
   switch (op.type) {
     case 'put':
     case 'leasePut':
+    case 'expire':
     case 'increment':
       if (all.puts.has(op.key) || deletesKey(all, op.key)) return op.key;
       all.puts.add(op.key);

@@ -1,7 +1,8 @@
 /** The keys that machines read and change in a transaction, beside its other operations. */
 import { NO_SESSION, type ByteString, type KeyRecord, type SessionId } from '../schema/basics.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
-import type { KeyRange, LeasePut, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
+import type { LeasePut } from '../schema/put-types.ts';
+import type { KeyRange, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { byteStringToBytes } from '../../base/index.ts';
 import { MachineKeyChanges } from './machine-keys.ts';
 import { changedTwice, covers } from './txn-check.ts';
@@ -53,9 +54,14 @@ export class TxnKeys extends MachineKeyChanges {
     if (step.type === 'leasePut') {
       const value = step.value ?? before!.value;
       return this.follower(
-        { key, value, session: step.session, expiresAt: this.endOf(step.ttlMs) },
+        { key, value, session: step.session, expiresAt: this.endOf(step) },
         before,
       );
+    }
+    if (step.type === 'expire') {
+      if (before === undefined) return undefined;
+      const { value, session } = before;
+      return this.follower({ key, value, session, expiresAt: this.endOf(step) }, before);
     }
     const { session = NO_SESSION, expiresAt } = before ?? {};
     return this.follower(

@@ -20,10 +20,10 @@ import { registryError, show } from '../limit-checks.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import { ScanBudget, scanInSteps, UNLIMITED } from '../queries/scan.ts';
 import type { Steps } from '../steps.ts';
+import type { LeasePut } from '../schema/put-types.ts';
 import type {
   CompareOperator,
   KeyRange,
-  LeasePut,
   RangeQuery,
   RegistryError,
   TxnCommand,
@@ -165,6 +165,8 @@ export class Planner {
       case 'leasePut':
         this.#checkLock(op.key);
         return this.#ownedPut(op);
+      // Counting `expire` as a read bounds the values that a transaction copies.
+      case 'expire':
       case 'delete':
         this.#checkLock(op.key);
         this.#willRead(op.key);
@@ -193,7 +195,7 @@ export class Planner {
   /**
    * Resolves a put's lease id to a session. Without a lease id, the key keeps its current session.
    */
-  #ownedPut({ type, key, value, ttlMs, lease, isSession }: LeasePut): PlainStep {
+  #ownedPut({ type, key, value, ttlMs, keepTtl, lease, isSession }: LeasePut): PlainStep {
     const { store } = this.#context.state;
     const before = store.find(key)?.live;
     if (before === undefined && (value === undefined || lease === undefined)) {
@@ -209,7 +211,8 @@ export class Planner {
     let session = NO_SESSION;
     if (lease === undefined) session = before?.session ?? NO_SESSION;
     else if (lease !== NO_LEASE) session = this.#sessionNamed(lease, isSession);
-    return { type, key, value, ttlMs, session };
+    const step = { type, key, value, ttlMs, session };
+    return keepTtl === true ? { ...step, keepTtl } : step;
   }
 
   #sessionNamed(lease: LeaseId, isSession: boolean): SessionId {

@@ -30,6 +30,7 @@ export * from './timer-record.ts';
 export { decodeMapOptions } from './map-definition.ts';
 export type * from './map-types.ts';
 export * from './past-types.ts';
+export type * from './put-types.ts';
 export type * from './query-types.ts';
 export {
   hasQueueShape,

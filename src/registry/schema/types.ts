@@ -15,6 +15,7 @@ import type {
 } from './machine-types.ts';
 import type { MapCommand, MapResult } from './map-types.ts';
 import type { Opening, SessionRequest } from './opening-types.ts';
+import type { Expire, LeasePut, PutRequest } from './put-types.ts';
 import type { RightsCommand, RightsResult } from './rights-types.ts';
 import type { TableCommand, TableResult } from './table-types.ts';
 import type { TreeCommand, TreeResult } from './tree-types.ts';
@@ -88,16 +89,6 @@ export interface CommandHeader {
   readonly after?: { readonly session: SessionId; readonly sequence: number };
   /** Opens the acting session. `session` and `sequence` are 0 then. */
   readonly opening?: Opening;
-}
-
-/** The fields that a standalone put shares with a put in a transaction. */
-export interface PutRequest {
-  readonly key: ByteString;
-  readonly value: Uint8Array;
-  /** The key's time to live in ms; 0 if it does not expire by itself. */
-  readonly ttlMs: number;
-  /** Delete the key when the acting session ends. */
-  readonly ephemeral: boolean;
 }
 
 export interface KeyFence {
@@ -240,26 +231,10 @@ export type TxnCompare = KeyRange & { readonly operator: CompareOperator } & (
     | { readonly target: 'value'; readonly operand: Uint8Array }
   );
 
-/**
- * A put that names the key's owning session, usually by lease id, independently of the acting
- * session. Needs level 3.
- */
-export interface LeasePut {
-  readonly type: 'leasePut';
-  readonly key: ByteString;
-  /** If undefined, the key keeps its value, and must exist. */
-  readonly value: Uint8Array | undefined;
-  /** The key's time to live in ms; 0 if it does not expire by itself. */
-  readonly ttlMs: number;
-  /** `NO_LEASE`: no session owns the key. If undefined, the key keeps its owner, and must exist. */
-  readonly lease: LeaseId | undefined;
-  /** Whether `lease` holds a session id instead of a lease id. */
-  readonly isSession: boolean;
-}
-
 export type TxnOp =
   | ({ readonly type: 'put' } & PutRequest)
   | LeasePut
+  | Expire
   /**
    * Adds to an integer that is stored as decimal text; an absent key counts as 0. The key keeps its
    * TTL and session. Any other value, or a sum beyond 2^53 - 1, fails the transaction.
@@ -352,6 +327,7 @@ export type TxnOpResult =
    * The list is truncated, even to nothing, if the transaction's reads exceed `maxTxnReadBytes`.
    */
   | { readonly type: 'range'; readonly views: readonly KeyView[]; readonly more: boolean }
+  /** The keys in a range, or those that an `expire` has changed. */
   | { readonly type: 'count'; readonly count: number }
   /** Only the machine's own code reads the payload. */
   | { readonly type: 'machine'; readonly payload: Uint8Array }

@@ -142,6 +142,7 @@ class TxnNames {
     if (!this.#withReads && (op.type === 'get' || op.type === 'range')) return;
     if (result?.type === 'delete' && result.view.record === undefined) return;
     if (result?.type === 'deleteRange' && result.deleted === 0) return;
+    if (op.type === 'expire' && result?.type === 'count' && result.count === 0) return;
     if (op.type === 'txn') this.addBranch(op, result?.type === 'txn' ? result : undefined);
     else if (this.#size >= MAX_NAMES) this.#more += 1;
     else if (op.type === 'deleteRange' || op.type === 'range') this.#addRange(op);

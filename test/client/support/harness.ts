@@ -60,6 +60,16 @@ export function harness(options: HarnessOptions = {}): Harness {
   return { time, cluster, link, another, registry: newRegistry(link, settings) };
 }
 
+/** A harness whose cluster is at a level, by default the newest. */
+export function raisedHarness(
+  options?: HarnessOptions,
+  level?: number,
+): Harness & { readonly run: <T>(promise: Promise<T>) => Promise<T> } {
+  const made = harness(options);
+  made.cluster.raise(level);
+  return { ...made, run: (promise) => made.time.until(promise) };
+}
+
 /** Returns the error with which a promise rejects. */
 export async function failure(promise: Promise<unknown>): Promise<HoldfastError> {
   try {

@@ -19,6 +19,7 @@ const OPERATIONS: Generators = {
     lease: s.maybe(() => lease(s)),
     isSession: s.flag(),
   }),
+  expire: (s) => ({ type: 'expire', key: key(s), ttlMs: putRequest(s).ttlMs }),
   increment: (s) => ({ type: 'increment', key: key(s), by: s.float(1, 2 ** 53 - 1) }),
   delete: (s) => ({ type: 'delete', key: key(s) }),
   deleteRange: (s) => ({ type: 'deleteRange', start: key(s), end: s.isWild() ? undefined : 'k/2' }),
@@ -32,6 +33,7 @@ const OPERATIONS: Generators = {
 const BYTES: Record<TxnOp['type'], number> = {
   put: 330,
   leasePut: 340,
+  expire: 20,
   increment: 20,
   delete: 10,
   deleteRange: 16,

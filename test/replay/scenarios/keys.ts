@@ -167,6 +167,22 @@ function malformed(log: Recorder): void {
   }
 }
 
+function changedTtls(log: Recorder): void {
+  const session = log.session();
+  log.each([put('plain'), put('ttl', 'v', { ttlMs: 100 })]);
+  log.each([put('own', 'v', { ephemeral: true }), put('held', 'v', { lock: true })], session);
+  for (const key of ['absent', 'plain', 'ttl', 'own', 'held', '\0k']) {
+    log.time += 1;
+    log.send(txn([{ type: 'expire', key: `${key}/none`, ttlMs: 5 }]));
+    log.send(put(key, 'kept', { ttlMs: 70, keepTtl: true, ephemeral: true }), { session });
+    for (const ttlMs of [-1, 0, 50]) log.send(txn([{ type: 'expire', key, ttlMs }, get(key)]));
+    log.send(txn([put(key, 'again', { keepTtl: true })]));
+  }
+  log.send(txn([put('twice'), { type: 'expire', key: 'twice', ttlMs: 5 }]));
+  log.time += 50;
+  log.send(txn([{ type: 'expire', key: 'ttl', ttlMs: 5 }]));
+}
+
 function dates(log: Recorder): void {
   const day = 86_400_000;
   // Differences within the tolerance are ignored, and a clock far ahead is forgotten.
@@ -188,4 +204,5 @@ export const KEYS: readonly Scenario[] = [
   { name: 'malformed commands', since: 1, write: malformed },
   { name: 'batches', since: 3, write: batches },
   { name: "leaders' dates", since: 3, write: dates },
+  { name: 'changed and kept TTLs', since: 7, write: changedTtls },
 ];

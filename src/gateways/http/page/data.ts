@@ -337,13 +337,21 @@ export interface KeyResponse {
  */
 export interface KeyWrite {
   readonly key: Text;
-  readonly value: Text;
+  /** The new value. The key keeps its TTL, unless `ttl` or `keepTtl` say otherwise, as in `put`. */
+  readonly value?: Text;
+  /** In place of `value`: the number to add. `ttl` is then only for a new key. */
+  readonly increment?: number;
+  /** Without `value` and `increment`, the new TTL of an existing key. */
+  readonly ttl?: string | number;
+  readonly keepTtl?: boolean;
   readonly modRevision?: number;
 }
 
 /** The response to `PUT /ui/key` and `DELETE /ui/key`. */
 export interface WriteResponse {
   readonly revision: number;
+  /** The value after an increment. */
+  readonly sum?: number;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Reads, writes and deletes one key. */
 import { compare, op, type Key, type Operation, type Registry } from '../../../client/index.ts';
-import type { KeyResponse, WriteResponse } from '../page/data.ts';
+import type { KeyResponse, KeyWrite, WriteResponse } from '../page/data.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
 import { keyViewOf } from './keys.ts';
@@ -28,39 +28,60 @@ export async function keyResponse(
   return { revision, record: client === undefined ? view : { ...view, client } };
 }
 
-/** Writes a key, and keeps its TTL and session. `body` is an unvalidated `KeyWrite`. */
+/** Changes a key, which keeps its session. `body` is an unvalidated `KeyWrite`. */
 export async function putKey(registry: Registry, body: unknown): Promise<WriteResponse> {
-  const { key: name, value, modRevision } = Object(body) as Record<string, unknown>;
-  const [key, bytes] = [bytesOf(name, 'key'), bytesOf(value, 'value')];
+  // The builders of operations check the types of the other fields.
+  const { key: name, value, increment, ttl, keepTtl, modRevision } = Object(body) as KeyWrite;
+  const key = bytesOf(name, 'key');
   if (modRevision !== undefined && typeof modRevision !== 'number') {
     throw new HttpError(400, 'modRevision must be a number');
   }
+  const terms = { ...(ttl !== undefined && { ttl }), ...(keepTtl !== undefined && { keepTtl }) };
+  if (increment !== undefined) {
+    if (value !== undefined) throw new HttpError(400, 'give either value or increment');
+    const add = op.increment(key, increment, terms);
+    const { revision, result } = await change(registry, key, add, modRevision);
+    return { revision, sum: Number(result.text()) };
+  }
+  if (value === undefined && ttl !== undefined && keepTtl === undefined) {
+    const { revision, result } = await change(registry, key, op.expire(key, ttl), modRevision);
+    if (!result) throw new HttpError(404, 'there is no such key: to create it, give a value');
+    return { revision };
+  }
+  const bytes = bytesOf(value, 'value');
   const { ttlMs, session } = (await registry.get(key, { timeout: TIMEOUT })) ?? {};
+  // Unlike `keepTtl`, setting the remaining time again works at every cluster level.
   const lasting = ttlMs === undefined ? { persist: true } : { ttl: `${Math.max(1, ttlMs)}ms` };
-  const put = op.put(key, bytes, { ...lasting, ephemeral: session !== undefined });
-  return change(registry, key, put, modRevision, session);
+  const chosen = ttl === undefined && keepTtl === undefined ? lasting : terms;
+  const put = op.put(key, bytes, { ...chosen, ephemeral: session !== undefined });
+  const { revision } = await change(registry, key, put, modRevision, session);
+  return { revision };
 }
 
-export function deleteKey(registry: Registry, query: URLSearchParams): Promise<WriteResponse> {
+export async function deleteKey(
+  registry: Registry,
+  query: URLSearchParams,
+): Promise<WriteResponse> {
   const key = requireKey(query);
-  return change(registry, key, op.delete(key), numberIn(query, 'modRevision'));
+  const { revision } = await change(registry, key, op.delete(key), numberIn(query, 'modRevision'));
+  return { revision };
 }
 
 /** Changes the key unless it has changed since `modRevision`. */
-async function change(
+async function change<Result>(
   registry: Registry,
   key: Key,
-  operation: Operation<unknown>,
+  operation: Operation<Result>,
   modRevision: number | undefined,
   session?: number,
-): Promise<WriteResponse> {
+): Promise<WriteResponse & { readonly result: Result }> {
   const unchanged = modRevision === undefined ? [] : [compare.modRevision(key).equals(modRevision)];
-  const { succeeded, revision } = await registry
+  const { succeeded, revision, results } = await registry
     .txn()
     .if(...unchanged)
     .then(operation)
     .commit({ timeout: TIMEOUT, ...(session === undefined ? {} : { session }) });
-  if (succeeded) return { revision };
+  if (succeeded) return { revision, result: results[0] };
   throw new HttpError(409, 'the key has changed since you read it: read it again');
 }
 

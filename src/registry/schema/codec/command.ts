@@ -69,24 +69,30 @@ const LIMITS_BYTES = 128;
 const OPENING_BYTES = 192;
 const EPHEMERAL = 1;
 const LOCK = 2;
+const KEEP_TTL = 4;
 
 const forms: CommandForms<RegistryCommand> = {
   put: withFence({
     number: 1,
     mayJoin: true,
     bufferHint: ({ key, value }) => key.length + value.length,
+    levelOf: ({ keepTtl }) => (keepTtl === true ? levelFor('keepTtl') : FIRST_LEVEL),
     write(writer, command) {
       writer.byteString(command.key).bytes(command.value).f64(command.ttlMs);
-      writer.u8((command.ephemeral ? EPHEMERAL : 0) | (command.lock ? LOCK : 0));
+      const kept = command.keepTtl === true ? KEEP_TTL : 0;
+      writer.u8((command.ephemeral ? EPHEMERAL : 0) | (command.lock ? LOCK : 0) | kept);
     },
-    read(reader) {
+    read(reader, level) {
       const key = reader.byteString();
       const value = reader.bytes();
       const ttlMs = reader.f64();
       const flags = reader.u8();
-      if (flags > (EPHEMERAL | LOCK)) throw new MalformedBytesError(`put flags ${flags}`);
+      const known = EPHEMERAL | LOCK | (supports(level, 'keepTtl') ? KEEP_TTL : 0);
+      if (flags > known) throw new MalformedBytesError(`put flags ${flags}`);
       const ephemeral = (flags & EPHEMERAL) !== 0;
-      return { type: 'put', key, value, ttlMs, ephemeral, lock: (flags & LOCK) !== 0 };
+      const lock = (flags & LOCK) !== 0;
+      const put = { type: 'put', key, value, ttlMs, ephemeral, lock } as const;
+      return (flags & KEEP_TTL) === 0 ? put : { ...put, keepTtl: true };
     },
   }),
   delete: withFence({

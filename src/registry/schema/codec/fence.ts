@@ -19,7 +19,10 @@ export function withFence<Command extends KeyFence>(
 ): CommandForm<Command> {
   return {
     ...form,
-    levelOf: ({ fence }) => (fence === undefined ? FIRST_LEVEL : LEVEL),
+    levelOf(command) {
+      const level = form.levelOf?.(command) ?? FIRST_LEVEL;
+      return command.fence === undefined ? level : Math.max(level, LEVEL);
+    },
     write(writer, command) {
       form.write(writer, command);
       if (command.fence !== undefined) writer.varint(command.fence);

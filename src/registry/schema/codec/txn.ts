@@ -7,11 +7,11 @@ import {
   type ByteReader,
   type ByteWriter,
 } from '../../../base/index.ts';
+import type { LeasePut } from '../put-types.ts';
 import type {
   CompareOperator,
   KeyRange,
   KeyView,
-  LeasePut,
   TxnBranchResult,
   TxnCommand,
   TxnCompare,
@@ -43,6 +43,7 @@ const OpTag = {
   increment: 7,
   leasePut: 8,
   machine: 9,
+  expire: 10,
 } as const satisfies Record<TxnOp['type'], number>;
 
 /** A target's number in the log is its index here: add new ones at the end. */
@@ -60,6 +61,9 @@ const TARGETS: readonly TxnCompare['target'][] = [
 const KEEP_VALUE = 1;
 const KEEP_LEASE = 2;
 const IS_SESSION = 4;
+/** A flag of both kinds of put. The only other flag of a plain one is `EPHEMERAL`. */
+const KEEP_TTL = 8;
+const EPHEMERAL = 1;
 const OPERATORS: readonly CompareOperator[] = ['equal', 'notEqual', 'less', 'greater'];
 
 /** These numbers go on the wire and into snapshots: add new ones, never change one. */
@@ -97,6 +101,8 @@ function levelOfOps(ops: readonly TxnOp[]): number {
 
 function levelOfOp(op: TxnOp): number {
   if (op.type === 'machine') return levelFor('hostedMachines');
+  if (op.type === 'expire') return levelFor('expire');
+  if ('keepTtl' in op) return levelFor('keepTtl');
   if (op.type === 'leasePut') return levelFor('leases');
   return op.type === 'txn' ? levelOfTxn(op) : FIRST_LEVEL;
 }
@@ -157,7 +163,11 @@ function writeOp(writer: ByteWriter, op: TxnOp): void {
   writer.u8(OpTag[op.type]);
   switch (op.type) {
     case 'put':
-      writer.byteString(op.key).bytes(op.value).f64(op.ttlMs).boolean(op.ephemeral);
+      writer.byteString(op.key).bytes(op.value).f64(op.ttlMs);
+      writer.u8((op.ephemeral ? EPHEMERAL : 0) | (op.keepTtl === true ? KEEP_TTL : 0));
+      return;
+    case 'expire':
+      writer.byteString(op.key).f64(op.ttlMs);
       return;
     case 'increment':
       writer.byteString(op.key).f64(op.by);
@@ -192,21 +202,32 @@ function writeLeasePut(writer: ByteWriter, put: LeasePut): void {
   writer
     .byteString(key)
     .f64(ttlMs)
-    .u8(kept | (isSession ? IS_SESSION : 0));
+    .u8(kept | (isSession ? IS_SESSION : 0) | (put.keepTtl === true ? KEEP_TTL : 0));
   if (value !== undefined) writer.bytes(value);
   if (lease !== undefined) writeLease(writer, lease);
 }
 
-function readLeasePut(reader: ByteReader): LeasePut {
+function readPut(reader: ByteReader, level: number): TxnOp {
+  const key = reader.byteString();
+  const value = reader.bytes();
+  const ttlMs = reader.f64();
+  const flags = supports(level, 'keepTtl') ? reader.u8() : Number(reader.boolean());
+  if ((flags & ~(EPHEMERAL | KEEP_TTL)) !== 0) throw new MalformedBytesError(`put flags ${flags}`);
+  const put = { type: 'put', key, value, ttlMs, ephemeral: (flags & EPHEMERAL) !== 0 } as const;
+  return (flags & KEEP_TTL) === 0 ? put : { ...put, keepTtl: true };
+}
+
+function readLeasePut(reader: ByteReader, level: number): LeasePut {
   const key = reader.byteString();
   const ttlMs = reader.f64();
   const flags = reader.u8();
-  const known = KEEP_VALUE | KEEP_LEASE | IS_SESSION;
+  const known = KEEP_VALUE | KEEP_LEASE | IS_SESSION | (supports(level, 'keepTtl') ? KEEP_TTL : 0);
   if (flags > known) throw new MalformedBytesError(`put flags ${flags}`);
   const value = (flags & KEEP_VALUE) === 0 ? reader.bytes() : undefined;
   const lease = (flags & KEEP_LEASE) === 0 ? readLease(reader) : undefined;
   const isSession = (flags & IS_SESSION) !== 0;
-  return { type: 'leasePut', key, value, ttlMs, lease, isSession };
+  const put = { type: 'leasePut', key, value, ttlMs, lease, isSession } as const;
+  return (flags & KEEP_TTL) === 0 ? put : { ...put, keepTtl: true };
 }
 
 /** Reads a transaction, after its type tag. Values are views of the reader's bytes. */
@@ -249,14 +270,13 @@ function readOps(reader: ByteReader, level: number, depth: number): TxnOp[] {
 function readOp(reader: ByteReader, level: number, depth: number): TxnOp {
   const tag = reader.u8();
   if (tag === OpTag.machine && supports(level, 'hostedMachines')) return readMachineCommand(reader);
-  if (tag === OpTag.leasePut && supports(level, 'leases')) return readLeasePut(reader);
+  if (tag === OpTag.leasePut && supports(level, 'leases')) return readLeasePut(reader, level);
+  if (tag === OpTag.expire && supports(level, 'expire')) {
+    return { type: 'expire', key: reader.byteString(), ttlMs: reader.f64() };
+  }
   switch (tag) {
-    case OpTag.put: {
-      const key = reader.byteString();
-      const value = reader.bytes();
-      const ttlMs = reader.f64();
-      return { type: 'put', key, value, ttlMs, ephemeral: reader.boolean() };
-    }
+    case OpTag.put:
+      return readPut(reader, level);
     case OpTag.increment: {
       const key = reader.byteString();
       return { type: 'increment', key, by: reader.f64() };

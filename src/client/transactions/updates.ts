@@ -1,0 +1,146 @@
+/** `Registry.update`: a loop of swaps, with one queue for each key. */
+import { HoldfastError, jitteredBackoffMs, type Backoff } from '../../base/index.ts';
+import type { ByteString } from '../../registry/schema/index.ts';
+import type { CallOptions, Key, Value } from '../api/common.ts';
+import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { getKey } from '../keys/key-reads.ts';
+import { registryClosed } from '../link/errors.ts';
+import { abortError, pause, sharedController, WaitEnd } from '../time/waiting.ts';
+import { checkChange } from '../values/arguments.ts';
+import { encodeKey, textOf } from '../values/records.ts';
+import { ttlOf } from '../values/settings.ts';
+import { compare } from './compares.ts';
+import { putOperation, replaceOperation, rereadOperation } from './operations.ts';
+import { transaction, type Commit } from './transaction.ts';
+
+type Found = RegistryRecord | undefined;
+type Next = Value | object | undefined;
+export type Change = (record: Found) => Next | Promise<Next>;
+
+const BACKOFF: Backoff = { firstMs: 4, maxMs: 250 };
+/**
+ * A failed swap returns the new record, so a second one follows without a pause or a read. It thus
+ * overtakes the next update of the client that won, whose queue would otherwise starve all others.
+ */
+const SWAPS_PER_READ = 2;
+
+/** What an update can wait for at its deadline. Reads and swaps have their own errors. */
+const DELAYS = {
+  queue: "it waited for this client's earlier updates of the key",
+  change: 'its function had not returned. That function must not wait for an update of its key',
+  backoff: 'other writers kept changing the key',
+} as const;
+
+interface Update {
+  readonly key: Key;
+  readonly change: Change;
+  readonly options: UpdateOptions;
+  readonly deadlineMs: number;
+  readonly end: WaitEnd;
+  waitsFor: keyof typeof DELAYS;
+}
+
+export class Updates {
+  readonly #calls: RegistryCalls;
+  readonly #commit: Commit;
+  /** For each key with updates, resolves when all that were called so far have ended. */
+  readonly #queues = new Map<ByteString, Promise<void>>();
+  readonly #closed = sharedController();
+
+  constructor(calls: RegistryCalls, commit: Commit) {
+    this.#calls = calls;
+    this.#commit = commit;
+  }
+
+  async update(key: Key, change: Change, options: UpdateOptions): Promise<Found> {
+    const name = encodeKey(key);
+    checkChange(change);
+    const { deadlineMs } = this.#calls.deadline(options, 'update');
+    // Rejects an invalid TTL also while the key exists.
+    ttlOf(options);
+    const update: Update = {
+      key: typeof key === 'string' ? key : Uint8Array.from(key),
+      change,
+      options: { ...options },
+      deadlineMs,
+      end: new WaitEnd(),
+      waitsFor: 'queue',
+    };
+    this.#limit(update, `the update of '${textOf(name)}'`);
+    const earlier = this.#queues.get(name) ?? Promise.resolve();
+    const result = update.end.race(earlier).then(() => this.#run(update));
+    const all = this.#leaveQueue(name, [earlier, result]);
+    this.#queues.set(name, all);
+    try {
+      return await result;
+    } finally {
+      update.end.dispose();
+    }
+  }
+
+  /** Ends the updates that wait. */
+  close(): void {
+    this.#closed.abort();
+  }
+
+  #leaveQueue(name: ByteString, updates: readonly Promise<unknown>[]): Promise<void> {
+    const ended: Promise<void> = Promise.allSettled(updates).then(() => {
+      if (this.#queues.get(name) === ended) this.#queues.delete(name);
+    });
+    return ended;
+  }
+
+  #limit(update: Update, what: string): void {
+    const { environment } = this.#calls;
+    const { signal } = update.options;
+    update.end
+      .onAbortOf(signal, () => abortError(signal!, what))
+      .onAbortOf(this.#closed.signal, registryClosed)
+      .after(update.deadlineMs - environment.now(), environment, () => {
+        const remedy = 'Pass a longer timeout, or use increment or several keys for busy data';
+        const text = `${what} timed out: ${DELAYS[update.waitsFor]}. ${remedy}`;
+        return new HoldfastError('timeout', text, { outcome: 'not-applied' });
+      });
+  }
+
+  async #run(update: Update): Promise<Found> {
+    const { environment } = this.#calls;
+    for (let failures = 0; ; failures++) {
+      let record = await getKey(this.#calls, update.key, this.#callOptions(update));
+      for (let swaps = 0; swaps < SWAPS_PER_READ; swaps++) {
+        update.end.throwIfEnded();
+        update.waitsFor = 'change';
+        const value = await update.end.race(Promise.resolve(record).then(update.change));
+        if (value === undefined) return record;
+        update.waitsFor = 'backoff';
+        const { succeeded, results } = await this.#swap(update, record, value);
+        [record] = results;
+        if (succeeded) return record;
+      }
+      const delayMs = jitteredBackoffMs(BACKOFF, failures, environment.random());
+      await pause(delayMs, environment, update.end.signal);
+    }
+  }
+
+  #swap(
+    update: Update,
+    before: Found,
+    value: Value | object,
+  ): Promise<{ readonly succeeded: boolean; readonly results: readonly [Found] }> {
+    const { key, options } = update;
+    const { session } = options;
+    return transaction(this.#commit)
+      .if(compare.modRevision(key).equals(before?.modRevision ?? 0))
+      .then(before ? replaceOperation(before, value) : putOperation(key, value, options))
+      .else(rereadOperation(key))
+      .commit({ ...this.#callOptions(update), ...(session !== undefined && { session }) });
+  }
+
+  /** Returns the options for an update's next request. Throws if the update has ended. */
+  #callOptions({ end, deadlineMs, options: { signal } }: Update): CallOptions {
+    end.throwIfEnded();
+    const timeout = Math.max(1, Math.ceil(deadlineMs - this.#calls.environment.now()));
+    return signal === undefined ? { timeout } : { timeout, signal };
+  }
+}

@@ -1,0 +1,99 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { z } from 'zod';
+import { codecs, type RegistryRecord } from '../../src/client/index.ts';
+import { failure, raisedHarness } from './support/harness.ts';
+
+const addOne = (record?: RegistryRecord): number => Number(record?.text() ?? 0) + 1;
+const hang = (): Promise<never> => new Promise(() => {});
+
+test('[API-1004] 100 updates at once take 100 attempts, in the order of their calls', async () => {
+  const { registry, run } = raisedHarness();
+  const lists = registry.as(codecs.schema(z.array(z.number())));
+  const numbers = Array.from({ length: 100 }, (_, i) => i);
+  let attempts = 0;
+  const updates = numbers.map((i) =>
+    lists.update('k', async (list = []) => {
+      attempts += 1;
+      return [...list, i];
+    }),
+  );
+  assert.deepEqual((await run(Promise.all(updates))).at(-1)?.data, numbers);
+  assert.equal(attempts, 100);
+});
+
+test('[API-1004] a busy client loses no update of another, and does not starve it', async () => {
+  const { registry, another, run, time } = raisedHarness();
+  const busy = Promise.all(Array.from({ length: 200 }, () => registry.update('n', addOne)));
+  await time.advance(21);
+  const other = another();
+  const sums = await run(Promise.all(Array.from({ length: 10 }, () => other.update('n', addOne))));
+  assert.ok(Number(sums.at(-1)!.text()) < 100);
+  await run(busy);
+  assert.equal((await run(registry.get('n')))?.text(), '210');
+});
+
+test('[API-1004] an update keeps TTL and session; only a new key gets its options', async () => {
+  const { registry, another, run } = raisedHarness({ defaultTtl: '1m' });
+  for (const options of [{ ttl: '1h' }, { persist: true }, { ephemeral: true }]) {
+    const before = await run(another().put('k', '1', options));
+    const after = await run(registry.update('k', addOne, { ttl: '5s' }));
+    assert.deepEqual([after.expiresAt, after.session], [before.expiresAt, before.session]);
+  }
+  assert.equal((await run(registry.update('a', addOne))).ttlMs, 60_000);
+  assert.equal((await run(registry.update('b', addOne, { ttl: '5s' }))).ttlMs, 5000);
+  assert.equal((await run(registry.update('c', addOne, { persist: true }))).ttlMs, undefined);
+});
+
+test('[API-1004] a function sees a delete that came between, and can leave it so', async () => {
+  const { registry, run } = raisedHarness();
+  await run(registry.put('login', 'ada'));
+  const updated = registry.update('login', async (record) => {
+    await registry.delete('login');
+    return record && 'changed';
+  });
+  assert.equal(await run(updated), undefined);
+  assert.equal(await run(registry.get('login')), undefined);
+});
+
+test('[API-1005] an update that fails, hangs or is aborted holds up no later one', async () => {
+  const { registry, run, time } = raisedHarness();
+  const stop = new AbortController();
+  time.setTimer(1500, () => stop.abort());
+  const [hung, queued, aborted, invalid, , last] = await run(
+    Promise.all([
+      failure(registry.update('k', hang, { timeout: '1s' })),
+      failure(registry.update('k', addOne, { timeout: '500ms' })),
+      failure(registry.update('k', hang, { signal: stop.signal })),
+      failure(registry.update('k', () => NaN)),
+      assert.rejects(
+        registry.update('k', () => JSON.parse('')),
+        SyntaxError,
+      ),
+      registry.update('k', addOne),
+    ]),
+  );
+  assert.match(hung.message, /its function had not returned/);
+  assert.match(queued.message, /earlier updates/);
+  assert.deepEqual([hung.code, queued.code, aborted.code], ['timeout', 'timeout', 'aborted']);
+  for (const { outcome } of [hung, queued, aborted, invalid]) assert.equal(outcome, 'not-applied');
+  assert.ok(last.version === 1 && time.now() >= 1500);
+});
+
+test('[API-1005] endless conflicts back off until the deadline', async () => {
+  const { registry, run } = raisedHarness();
+  let attempts = 0;
+  const spoil = async (): Promise<string> => (await registry.put('k', ++attempts)).text();
+  const error = await run(failure(registry.update('k', spoil, { timeout: '5s' })));
+  assert.match(error.message, /other writers kept changing the key/);
+  assert.ok(attempts > 20 && attempts < 120, `${attempts}`);
+});
+
+test('[API-1005] closing the client ends its updates', async () => {
+  const { registry, run, time } = raisedHarness();
+  const updates = [hang, addOne].map((change) => failure(registry.update('k', change)));
+  await time.advance(100);
+  await run(registry.close());
+  for (const update of updates) assert.equal((await run(update)).code, 'closed');
+  assert.match((await failure(registry.update('k', 'v' as never))).message, /call put/);
+});
