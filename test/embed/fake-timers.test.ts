@@ -50,7 +50,7 @@ test('[API-160] a node and its clients work while a test fakes the global timers
 });
 
 test('[API-160] timers that were faked before the import are rejected, with what to do', () => {
-  const entry = new URL('../../src/index.js', import.meta.url).href;
+  const entry = import.meta.resolve('holdfast');
   const program = `
     import timers from 'node:timers';
     const real = timers.setTimeout;

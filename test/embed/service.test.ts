@@ -12,7 +12,7 @@ import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
 
 const secret = 'a secret that has more than 32 characters';
-const entry = new URL('../../src/index.js', import.meta.url).href;
+const entry = import.meta.resolve('holdfast');
 let count = 0;
 
 function serviceIn(t: TestContext, more: ServiceOptions = {}) {

@@ -98,6 +98,8 @@ async function check(folder, plans, [name, options, code, wanted, change = (plan
 }
 
 install();
+// Reading these certificates would slow the start of each node.
+delete process.env.NODE_EXTRA_CA_CERTS;
 const plans = plansOfPage();
 const folder = makeProject();
 try {

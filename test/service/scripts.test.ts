@@ -12,7 +12,7 @@ import { untilWith } from '../support/until.ts';
 
 const until = untilWith({ withinMs: 90_000 });
 const SECRET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_SECRET: 's'.repeat(32) };
-const entry = new URL('../../src/index.js', import.meta.url).href;
+const entry = import.meta.resolve('holdfast');
 const MODULE = `import { Holdfast, defineStateMachine } from '${entry}';
   import { setTimeout as sleep } from 'node:timers/promises';
   import { untilWith } from '${new URL('../support/until.js', import.meta.url).href}';
