@@ -22,8 +22,8 @@ import { checkRuntimes } from './runtimes.mjs';
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const program = fileURLToPath(new URL('program', import.meta.url));
 const modules = join(checkout, 'node_modules');
-/** A command that hangs is ended after that. */
-const LONGEST_MS = 300_000;
+/** A command that hangs is ended after that. The longest one builds the package. */
+const LONGEST_MS = 600_000;
 const ENVIRONMENT = {
   ...process.env,
   // Make every compilation of a driver fail, even if a prebuilt one could be downloaded.
@@ -34,6 +34,8 @@ const ENVIRONMENT = {
   npm_config_allow_git: 'root',
   npm_config_audit: 'false',
   npm_config_fund: 'false',
+  // The compiler is written in Go. This trades memory for fewer collections.
+  GOGC: '400',
   // Bun and Deno contact no server of their makers.
   DO_NOT_TRACK: '1',
   DENO_NO_UPDATE_CHECK: '1',
