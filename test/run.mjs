@@ -62,6 +62,7 @@ const LONG = [
   'test/cli/certificates.test.ts',
   'test/cli/change-store.test.ts',
   'test/cli/debug.test.ts',
+  'test/cli/dev.test.ts',
   'test/cli/first-leader.test.ts',
   'test/cli/import.test.ts',
   'test/cli/interrupted-fills.test.ts',
@@ -93,6 +94,7 @@ const LONG = [
   'test/docs/replicas.test.ts',
   'test/docs/your-locks.test.ts',
   'test/embed/auto-backups.test.ts',
+  'test/embed/backup.test.ts',
   'test/embed/cut-off-nodes.test.ts',
   'test/embed/dates.test.ts',
   'test/embed/diverged-registry.test.ts',
@@ -101,14 +103,18 @@ const LONG = [
   'test/embed/few-replicas.test.ts',
   'test/embed/http-logins.test.ts',
   'test/embed/in-a-framework.test.ts',
+  'test/embed/job-monitoring.test.ts',
+  'test/embed/limits.test.ts',
   'test/embed/machine-changes.test.ts',
   'test/embed/machine-healing.test.ts',
   'test/embed/machine-migrations.test.ts',
+  'test/embed/machine-work.test.ts',
   'test/embed/member-certificates.test.ts',
   'test/embed/outage-login.test.ts',
   'test/embed/recovery-hold.test.ts',
   'test/embed/replica-mishaps.test.ts',
   'test/embed/replicas.test.ts',
+  'test/embed/restored-clients.test.ts',
   'test/embed/return-with-certificates.test.ts',
   'test/embed/rights-transitions.test.ts',
   'test/embed/save-for-restart.test.ts',
@@ -122,6 +128,7 @@ const LONG = [
   'test/embed/thread.test.ts',
   'test/embed/tls-material.test.ts',
   'test/embed/unversioned-deploys.test.ts',
+  'test/embed/verify.test.ts',
   'test/etcd/availability.test.ts',
   'test/etcd/credentials/ends.test.ts',
   'test/etcd/json-mapping.test.ts',
@@ -136,6 +143,7 @@ const LONG = [
   'test/jepsen-lite/checkers-all-orders.test.ts',
   'test/jepsen-lite/cli-files.test.ts',
   'test/jepsen-lite/cli-simulate.test.ts',
+  'test/jepsen-lite/evaluate.test.ts',
   'test/jepsen-lite/explain-machines.test.ts',
   'test/jepsen-lite/explain.test.ts',
   'test/jepsen-lite/explore.test.ts',
@@ -157,7 +165,9 @@ const LONG = [
   'test/jepsen-lite/replay-file.test.ts',
   'test/jepsen-lite/seed-runs.test.ts',
   'test/jepsen-lite/simulation-addresses.test.ts',
+  'test/jepsen-lite/simulation-apply.test.ts',
   'test/jepsen-lite/simulation-backups.test.ts',
+  'test/jepsen-lite/simulation-bootstrap.test.ts',
   'test/jepsen-lite/simulation-bounds.test.ts',
   'test/jepsen-lite/simulation-certificates.test.ts',
   'test/jepsen-lite/simulation-dialing.test.ts',
@@ -173,6 +183,7 @@ const LONG = [
   'test/jepsen-lite/simulation-one-machine.test.ts',
   'test/jepsen-lite/simulation-operator.test.ts',
   'test/jepsen-lite/simulation-promises.test.ts',
+  'test/jepsen-lite/simulation-repeats.test.ts',
   'test/jepsen-lite/simulation-replicas.test.ts',
   'test/jepsen-lite/simulation-rights.test.ts',
   'test/jepsen-lite/simulation-sleep.test.ts',
@@ -193,6 +204,7 @@ const LONG = [
   'test/log-store/locks-and-losses.test.ts',
   'test/log-store/sqlite-conformance.test.ts',
   'test/log-store/suite-fails.test.ts',
+  'test/log-store/suite-holds.test.ts',
   'test/log-store/suite-mutants.test.ts',
   'test/machine/extremes/memory.test.ts',
   'test/machine/extremes/total.test.ts',
@@ -208,26 +220,55 @@ const LONG = [
   'test/process/s3-storage.test.ts',
   'test/process/skip-runbook.test.ts',
   'test/process/typed-settings.test.ts',
+  'test/release/steps.test.ts',
   'test/runner/ci-script.test.ts',
+  'test/runner/time-limit.test.ts',
+  'test/server/login-clients.test.ts',
   'test/service/one-machine.test.ts',
   'test/service/runbooks.test.ts',
   'test/service/scripts.test.ts',
   'test/service/store-faults.test.ts',
   'test/service/store-swaps.test.ts',
 ];
-/**
- * The slowest tests of the test tools themselves: the fault kit and the conformance suite.
- * `--quick` leaves them out.
- */
+/** Files of `LONG` that `--long --quick` leaves out. */
 const FULL_ONLY = [
+  // The slowest tests of the test tools themselves: the fault kit and the conformance suite.
   'test/examples/journal-conformance.test.ts',
   'test/jepsen-lite/cli-files.test.ts',
+  'test/jepsen-lite/cli-simulate.test.ts',
   'test/jepsen-lite/explain-machines.test.ts',
+  'test/jepsen-lite/explain.test.ts',
+  'test/jepsen-lite/injector.test.ts',
   'test/jepsen-lite/own-store.test.ts',
+  'test/jepsen-lite/plan-evidence.test.ts',
+  'test/jepsen-lite/plan-parts.test.ts',
+  'test/jepsen-lite/real-addresses.test.ts',
   'test/jepsen-lite/real-machine.test.ts',
+  'test/jepsen-lite/real-memory.test.ts',
+  'test/jepsen-lite/real-rights.test.ts',
+  'test/jepsen-lite/replay-file.test.ts',
   'test/jepsen-lite/seed-runs.test.ts',
   'test/jepsen-lite/user-coverage.test.ts',
+  'test/jepsen-lite/user-log-store.test.ts',
+  'test/jepsen-lite/user-machines.test.ts',
+  'test/jepsen-lite/user-state-machine.test.ts',
+  'test/log-store/suite-fails.test.ts',
   'test/log-store/suite-mutants.test.ts',
+  // `.ci/run` runs these in `test:node`.
+  'test/embed/thread.test.ts',
+  'test/embed/tls-material.test.ts',
+  // `test:network` and `test:replicas` have similar scenarios.
+  'test/docs/replicas.test.ts',
+  'test/embed/cut-off-nodes.test.ts',
+  'test/embed/replica-mishaps.test.ts',
+  'test/embed/slow-surroundings.test.ts',
+  // Rare repairs and mistakes of operators.
+  'test/cli/bad-installation.test.ts',
+  'test/cli/certificates.test.ts',
+  'test/cli/verify-machines.test.ts',
+  'test/embed/diverged-registry.test.ts',
+  'test/embed/unversioned-deploys.test.ts',
+  'test/service/runbooks.test.ts',
 ];
 /** At full length these bound how long a node is busy, so they run one at a time. */
 const EXTREMES = [
@@ -247,7 +288,8 @@ const SIMULATED = new RegExp(
     '(checkers|expl|long-histories|mutants|replay-file|seed-runs|simulation|user-))',
 );
 const SIMULATED_NICENESS = 5;
-const SIMULATED_PROCESSES = availableParallelism();
+/** The short form leaves a core to the suites that `.ci/run` runs beside it. */
+const SIMULATED_PROCESSES = Math.max(1, availableParallelism() - (isQuick ? 1 : 0));
 /**
  * One for each core. Two cores get four, since tests wait for disks, timers and elections half of
  * the time, or three for a long run and for chosen files, which start more clusters.
@@ -267,8 +309,8 @@ const ISOLATED_AREAS = /^test\/(process|examples)\//;
 /** Most tests of these areas run on virtual time: see `runner/async-hook.mjs`. */
 const UNTRACKED_AREAS =
   /^test\/(budgets|client|jepsen-lite|machine|node|raft|registry|replay|replica|server)\//;
-/** A file that measures the heap gets its own process, too. */
-const MEASURES_HEAP = /--expose-gc/;
+/** A file that measures or collects the heap gets its own process, too. */
+const MEASURES_HEAP = /--expose-gc|collected-stores/;
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
 const LIMIT_S = 10 * 60;
 const LONG_LIMIT_S = 30 * 60;

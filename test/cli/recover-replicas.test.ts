@@ -8,10 +8,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { IS_QUICK } from '../support/forms.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
-const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined };
+const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined || IS_QUICK };
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pemFile = (name: string) => fileURLToPath(new URL(`${name}.pem`, FIXTURES));
 const READY = / serves 127\.0\.0\.1:\d+ from /;

@@ -2,18 +2,27 @@
  * `npm run test:deploy`: checks the files in `deploy` as far as a machine without a container
  * engine can, and the workflow for GitHub. It needs Linux, root, Debian's packages, the npm
  * registry and micromamba.
+ *
+ * `--quick` is the short form for CI. The image then packs the checkout's bundle instead of
+ * building it again.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { checkCompose } from './compose.mjs';
 import { buildImage, run } from './image.mjs';
 import { checkKubernetes } from './kubernetes.mjs';
 import { checkUnits } from './units.mjs';
 import { checkWorkflow } from './workflow.mjs';
 
-const [, program, directory] = process.argv;
+const [, program, ...flags] = process.argv;
+const { values, positionals } = parseArgs({
+  options: { quick: { type: 'boolean' } },
+  allowPositionals: true,
+});
+const [directory] = positionals;
 
 /** Runs in its own mount namespace, whose mounts are removed when it ends. */
 function tryImage() {
@@ -21,11 +30,21 @@ function tryImage() {
   for (const path of filesOfCheckout()) {
     cpSync(path, join(context, path), { recursive: true, verbatimSymlinks: true });
   }
+  if (values.quick) lendBuild(context);
   const image = buildImage('deploy/docker/Dockerfile', context, directory);
   writeFileSync(join(directory, 'image.json'), JSON.stringify(image));
   run('du', ['-sh', join(image.root, 'app')]);
   const lab = ['test/deploy/lab.mjs', directory];
   run('unshare', ['--mount', '--net', process.execPath, '--test-reporter=spec', ...lab]);
+}
+
+function lendBuild(context) {
+  run('npm', ['run', '-s', 'build:all']);
+  for (const path of ['dist/bundle', 'dist/types']) {
+    cpSync(path, join(context, path), { recursive: true });
+  }
+  // `npm pack` then skips `prepack`, which would delete the build.
+  process.env.npm_config_ignore_scripts = 'true';
 }
 
 function filesOfCheckout() {
@@ -55,7 +74,7 @@ if (directory !== undefined) {
     checkKubernetes(folder);
     checkCompose(folder);
     checkWorkflow(folder);
-    run('unshare', ['--mount', process.execPath, program, folder]);
+    run('unshare', ['--mount', process.execPath, program, folder, ...flags]);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -1,6 +1,7 @@
 /** The README's slow listings: three nodes of which one is killed, and the fault kit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FULL_ONLY } from '../support/forms.ts';
 import { freePorts } from '../support/ports.ts';
 import { linesOf, listing, promisedBy } from './readme.ts';
 
@@ -23,10 +24,9 @@ test("the README's count goes on after one of three nodes is killed", async () =
   assert.deepEqual((await linesOf(script)).toSorted(), promisedBy(script));
 });
 
-test("the README's simulations pass, and its planted bug is found", async () => {
+test("the README's simulations pass, and its planted bug is found", FULL_ONLY, async () => {
   const command = 'node node_modules/holdfast/bin/jepsen-lite.js';
-  const full = listing('jepsen-lite').replaceAll('npx jepsen-lite', command);
-  const quick = full.replace('1..3', '1..1').replace('--only', '--no-shrink --only');
-  const lines = await linesOf(process.env['TEST_QUICK'] === undefined ? full : quick);
+  const script = listing('jepsen-lite').replaceAll('npx jepsen-lite', command);
+  const lines = await linesOf(script);
   assert.match(lines.join('\n'), /commit-term/);
 });

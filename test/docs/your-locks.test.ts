@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { simulate, type RegistryTest, type RunsResult } from '../../jepsen-lite/index.ts';
+import { IS_QUICK } from '../support/forms.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 
@@ -13,7 +14,7 @@ const blocks = blocksOf('docs/fault-testing/your-locks.md');
 const listings = (name: string): string[] =>
   blocks.map(({ text }) => text).filter((text) => text.startsWith(`// ${name}\n`));
 const [unfenced = '', fenced = ''] = listings('counter.js');
-const isLong = process.env.HOLDFAST_LONG === '1';
+const isLong = process.env.HOLDFAST_LONG === '1' && !IS_QUICK;
 /** A longer sweep: `LOCK_SEEDS=1..500 TEST_TIMEOUT_S=0 node test/run.mjs test/docs/your-locks`. */
 const seeds = process.env.LOCK_SEEDS ?? (isLong ? '2..6' : '3');
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../src/index.ts';
+import { IS_QUICK } from '../support/forms.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
@@ -32,11 +33,13 @@ function replica(listen: string, discover: string[], attempts: number, crash: st
     say('started');`);
 }
 
-for (const [attempts, when] of [
+const CASES = [
   [1, 'during'],
   [Infinity, 'during'],
   [2, 'after'],
-] as const) {
+] as const;
+
+for (const [attempts, when] of IS_QUICK ? CASES.slice(0, 1) : CASES) {
   test(`[SM-902] [SM-903] a crash ${when} call 1 of ${attempts} costs one replica`, async () => {
     const addresses = await freeAddresses(3);
     const all = addresses.map((listen) => replica(listen, addresses, attempts, CRASHES[when]));

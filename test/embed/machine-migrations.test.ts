@@ -12,6 +12,7 @@ import {
 } from '../../src/index.ts';
 import { RegistryStateMachine, type HostedMachine } from '../../src/registry/index.ts';
 import { BARE_HEADER, encodeCommand } from '../../src/registry/schema/codec/command.ts';
+import { FULL_ONLY } from '../support/forms.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS } from './support/cluster.ts';
@@ -175,15 +176,19 @@ async function paused(cluster: Awaited<ReturnType<typeof deployment>>) {
 
 const HELD = { holdLevel: true, settings: { electionTimeoutMs: 1500, stopTimeoutMs: 1000 } };
 
-test('[SM-890] a leader that is elected during a migration renews sessions', async () => {
-  await using cluster = await deployment(HELD);
-  using migration = await paused(cluster);
-  await cluster.nodes[1]!.stop();
-  await sleep(9000);
-  assert.equal(migration.session.signal.aborted, false);
-  migration.end = () => undefined;
-  assert.deepEqual(await cluster.seats(), ['converted']);
-});
+test(
+  '[SM-890] a leader that is elected during a migration renews sessions',
+  FULL_ONLY,
+  async () => {
+    await using cluster = await deployment(HELD);
+    using migration = await paused(cluster);
+    await cluster.nodes[1]!.stop();
+    await sleep(9000);
+    assert.equal(migration.session.signal.aborted, false);
+    migration.end = () => undefined;
+    assert.deepEqual(await cluster.seats(), ['converted']);
+  },
+);
 
 test('[SM-891] a node that was stopped in a failing migration runs the earlier code', async () => {
   await using cluster = await deployment(HELD);
@@ -203,17 +208,21 @@ test('[SM-891] a node with the earlier code stops once the migration has succeed
   assert.match(String(await cluster.nodes[2]!.stopped), /version 2; this program has version 1/);
 });
 
-test('[SM-891] after a rollback of all nodes during a migration, accept helps', async () => {
-  await using cluster = await deployment(HELD);
-  using _ = await paused(cluster);
-  await cluster.deploy(first);
-  await until('all to wait', () =>
-    cluster.nodes.every((node) => node.status().machineFault !== undefined),
-  );
-  await assert.rejects(cluster.seats(), /lacks the migration/);
-  await cluster.nodes[0]!.machine(first).accept({ timeout: '30s' });
-  assert.deepEqual(await cluster.seats(), ['version 1']);
-});
+test(
+  '[SM-891] after a rollback of all nodes during a migration, accept helps',
+  FULL_ONLY,
+  async () => {
+    await using cluster = await deployment(HELD);
+    using _ = await paused(cluster);
+    await cluster.deploy(first);
+    await until('all to wait', () =>
+      cluster.nodes.every((node) => node.status().machineFault !== undefined),
+    );
+    await assert.rejects(cluster.seats(), /lacks the migration/);
+    await cluster.nodes[0]!.machine(first).accept({ timeout: '30s' });
+    assert.deepEqual(await cluster.seats(), ['version 1']);
+  },
+);
 
 test('[SM-858] a node that alone has a migration for the version diverges', async () => {
   await using cluster = await deployment({ holdLevel: true });
@@ -306,30 +315,34 @@ const tickets = (version: number) => ({
   }),
 });
 
-test('[SM-114] `raiseLevel` waits for the last migration, despite a second call', async () => {
-  const settings = { electionTimeoutMs: 2_000 };
-  await using cluster = await deployment({ holdLevel: true, machines: tickets(1), settings });
-  const { nodes } = cluster;
-  const progress = { isHeld: true, isRaised: false };
-  const held = seatsWith(function* () {
-    while (progress.isHeld) yield;
-  });
-  await cluster.deploy(held, [0, 1, 2], tickets(2));
-  await cluster.all('the approval', ({ waitsFor }) => /runs with holdLevel/.test(waitsFor ?? ''));
-  await until('a leader', () => nodes.some((node) => node.status().role === 'leader'));
-  const leader = nodes.find((node) => node.status().role === 'leader')!;
-  const away = nodes.findIndex((node) => node !== leader);
-  const raising = leader.raiseLevel({ timeout: '60s' }).then(() => (progress.isRaised = true));
-  try {
-    await cluster.all('the migration', ({ waitsFor }) => /is running/.test(waitsFor ?? ''));
-    await nodes[away]!.stop();
-    await until('the loss', () => /not connected/.test(leader.status().machines![1]!.waitsFor!));
-    await assert.rejects(leader.raiseLevel(), /tickets cannot be activated now: . is not conn/);
-    assert.equal(progress.isRaised, false);
-  } finally {
-    progress.isHeld = false;
-  }
-  await cluster.deploy(held, [away], tickets(2));
-  await raising;
-  await until('both', () => leader.status().machines!.every(({ version }) => version === 2));
-});
+test(
+  '[SM-114] `raiseLevel` waits for the last migration, despite a second call',
+  FULL_ONLY,
+  async () => {
+    const settings = { electionTimeoutMs: 2_000 };
+    await using cluster = await deployment({ holdLevel: true, machines: tickets(1), settings });
+    const { nodes } = cluster;
+    const progress = { isHeld: true, isRaised: false };
+    const held = seatsWith(function* () {
+      while (progress.isHeld) yield;
+    });
+    await cluster.deploy(held, [0, 1, 2], tickets(2));
+    await cluster.all('the approval', ({ waitsFor }) => /runs with holdLevel/.test(waitsFor ?? ''));
+    await until('a leader', () => nodes.some((node) => node.status().role === 'leader'));
+    const leader = nodes.find((node) => node.status().role === 'leader')!;
+    const away = nodes.findIndex((node) => node !== leader);
+    const raising = leader.raiseLevel({ timeout: '60s' }).then(() => (progress.isRaised = true));
+    try {
+      await cluster.all('the migration', ({ waitsFor }) => /is running/.test(waitsFor ?? ''));
+      await nodes[away]!.stop();
+      await until('the loss', () => /not connected/.test(leader.status().machines![1]!.waitsFor!));
+      await assert.rejects(leader.raiseLevel(), /tickets cannot be activated now: . is not conn/);
+      assert.equal(progress.isRaised, false);
+    } finally {
+      progress.isHeld = false;
+    }
+    await cluster.deploy(held, [away], tickets(2));
+    await raising;
+    await until('both', () => leader.status().machines!.every(({ version }) => version === 2));
+  },
+);

@@ -5,11 +5,12 @@ import { openOperatorLink } from '../../src/embed/replica/operator-link.ts';
 import { connect, statusOf, type HoldfastNode, type JobRun } from '../../src/index.ts';
 import type { WatchOptions } from '../../src/index.ts';
 import { recoveryNote } from '../../src/system/index.ts';
+import { IS_QUICK } from '../support/forms.ts';
 import { untilWith } from '../support/until.ts';
 import { emitting } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
-const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined };
+const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined || IS_QUICK };
 const until = untilWith({ withinMs: 100_000, everyMs: 20 });
 const DAY_MS = 24 * 3_600_000;
 

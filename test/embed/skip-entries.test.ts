@@ -14,6 +14,7 @@ import {
   type StartOptions,
 } from '../../src/index.ts';
 import { statusOf } from '../../src/client/index.ts';
+import { IS_QUICK } from '../support/forms.ts';
 import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 import { Texts } from './support/machines.ts';
@@ -36,7 +37,7 @@ function wordsMachine(isImmune: () => boolean) {
 const words = wordsMachine(() => false);
 /** For tests that need their leader to stay. They take long. */
 const CALM = { ...SETTINGS, electionTimeoutMs: 1500 };
-const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined };
+const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined || IS_QUICK };
 const PATIENT = { timeout: '60s' } as const;
 
 function startWords(options: StartOptions): Promise<HoldfastNode> {

@@ -1,7 +1,8 @@
 /**
- * `npm run test:frameworks [-- NAME ...] [--verbose] [--keep]`: installs the packed package into
- * real projects, which are made from the listings of their pages. The frameworks and their Node.js
+ * `npm run test:frameworks [-- NAME ...] [OPTIONS]`: installs the packed package into real
+ * projects, which are made from the listings of their pages. The frameworks and their Node.js
  * come from the npm registry. `--verbose` shows all output, and `--keep` keeps all files.
+ * `--quick` leaves out the standalone servers of Next.js, each of which needs another build.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -24,11 +25,13 @@ export async function POST() {
   return new Response();
 }`;
 
-const options = { verbose: { type: 'boolean' }, keep: { type: 'boolean' } };
+const flag = { type: 'boolean' };
+const options = { verbose: flag, keep: flag, quick: flag };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const known = Object.keys(FRAMEWORKS);
 if (positionals.some((name) => !known.includes(name))) {
-  console.error(`usage: npm run test:frameworks -- [${known.join(' | ')}] [--verbose] [--keep]`);
+  const flags = '[--verbose] [--keep] [--quick]';
+  console.error(`usage: npm run test:frameworks -- [${known.join(' | ')}] ${flags}`);
   process.exit(2);
 }
 
@@ -175,7 +178,9 @@ function testNext(project) {
     assert.match(output, /SIGTERM has another listener.*NEXT_MANUAL_SIG_HANDLE=true/);
     assert.match(output, /cut the shutdown short.*NEXT_MANUAL_SIG_HANDLE=true/);
   });
+}
 
+function testStandalone(project) {
   test('the standalone server works elsewhere, and has neither data nor sources', async () => {
     project.edit('next.config.mjs', '{', "{ output: 'standalone',");
     (await project.run('next build')).assertQuiet();
@@ -229,6 +234,7 @@ for (const name of positionals.length > 0 ? positionals : known) {
       checkLock(project, project.production));
     test('a job finishes after SIGTERM', () => checkSigterm(project));
     if (name === 'next') testNext(project);
+    if (name === 'next' && !values.quick) testStandalone(project);
     if (name === 'nest') testNest(project);
   });
 }

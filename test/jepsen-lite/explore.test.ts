@@ -7,6 +7,7 @@ import { settingOf, type Plan } from '../../jepsen-lite/exploration/budget.ts';
 import { explore } from '../../jepsen-lite/exploration/explorer.ts';
 import type { Mutant } from '../../jepsen-lite/mutants/mutant.ts';
 import { mutants } from '../../jepsen-lite/mutants/index.ts';
+import { FULL_ONLY, IS_QUICK } from '../support/forms.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const COMPARE = fileURLToPath(new URL('support/compare-texts.js', import.meta.url));
@@ -67,7 +68,7 @@ interface ExploredMutant extends Mutant {
 
 const explored = mutants.filter((one): one is ExploredMutant => one.explored !== undefined);
 /** They need a read, a change of membership, a slow disk and a lease. */
-const QUICK = ['17', '33', '34', '43'];
+const QUICK = ['17', '33', '34', '43'].slice(0, IS_QUICK ? 1 : undefined);
 
 for (const mutant of explored) {
   const isLong = !QUICK.includes(mutant.id);
@@ -86,7 +87,7 @@ test('[EXPLORE-2] without a bug, the same plans find nothing', { skip }, async (
   }
 });
 
-test('[EXPLORE-2] a violation is a list of steps that can be taken again', async () => {
+test('[EXPLORE-2] a violation is a list of steps that can be taken again', FULL_ONLY, async () => {
   const flags = ['--mutant', '17', '--timeouts', '1', '--reads', '1'];
   const { code, stdout } = await runJepsenLite('explore', ...flags);
   assert.equal(code, 1);
@@ -106,7 +107,7 @@ test('[EXPLORE-4] explore finds a cluster that never elects a leader', async () 
   assert.equal(code, 1);
 });
 
-test('[EXPLORE-3] explore says which orders were tried', async () => {
+test('[EXPLORE-3] explore says which orders were tried', FULL_ONLY, async () => {
   const small = ['--timeouts', '1'];
   const all = await runJepsenLite('explore', ...small);
   assert.match(all.stdout, /^passed in all orders: \d+ states, /);

@@ -13,6 +13,7 @@ import { parseMutants } from '../../jepsen-lite/mutants/mutant-file.ts';
 import type { MutantResult } from '../../jepsen-lite/mutants/outcome.ts';
 import { PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
+import { FULL_ONLY } from '../support/forms.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-mutants-'));
@@ -64,7 +65,7 @@ test('[KIT-7] files of mutants are rejected by the rule they break', () => {
   );
 });
 
-test('[KIT-8] mutants finds a bug, with exit code 0', async () => {
+test('[KIT-8] mutants finds a bug, with exit code 0', FULL_ONLY, async () => {
   const file = mutantFile('found.json', {
     id: 'early-vote',
     breaks: 'a vote is answered before it is durable',
@@ -97,7 +98,7 @@ test('[KIT-8] bugs that every run shows are found at once', { skip }, async () =
   assert.equal(code, 0);
 });
 
-test('[KIT-8] mutants lists a change that no run shows, with exit code 1', async () => {
+test('[KIT-8] mutants lists a change that no run shows, with exit code 1', FULL_ONLY, async () => {
   const file = mutantFile('survives.json', {
     id: 'harmless',
     breaks: 'nothing',

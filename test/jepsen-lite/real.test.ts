@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { IS_QUICK } from '../support/forms.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 interface Printed {
@@ -42,7 +43,7 @@ test('[REAL-2] [NODE-90] promises are kept under kills, pauses and partitions', 
 const SEED = '52';
 
 /** `npm run test:long` runs it. */
-const skip = process.env['HOLDFAST_LONG'] === undefined;
+const skip = process.env['HOLDFAST_LONG'] === undefined || IS_QUICK;
 
 test('[NODE-90] killed processes lose no write, and tokens grow', { skip }, async () => {
   const flags = ['--store', 'level', '--workload', 'lock', '--faults', 'kill', '--time', '3s'];

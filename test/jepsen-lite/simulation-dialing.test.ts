@@ -8,6 +8,7 @@ import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
 import { runSimulation, type SimulationResult } from '../../jepsen-lite/simulation/run.ts';
 import type { Situation } from '../../jepsen-lite/simulation/sometimes.ts';
+import { FULL_ONLY } from '../support/forms.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_QUICK'] !== '1';
@@ -41,17 +42,21 @@ test('[JEPSEN-780] [JEPSEN-782] nodes and clients outlast slow and dead DNS', as
 });
 
 for (const workload of isFull ? ['holds', 'jobs', 'watch'] : ['holds']) {
-  test(`[JEPSEN-781] [JEPSEN-782] the workload ${workload} passes with detours`, async () => {
-    await reach(
-      { workload, faultsMs: 10_000, extras: ['cutOffNodes'] },
-      workload === 'watch' ? 'detourWatch' : 'detourRenewal',
-      'detourWrite',
-      'detourEnded',
-      'balancerChanged',
-      'cutFromLeaderOutlasted',
-      'isolationOutlasted',
-    );
-  });
+  test(
+    `[JEPSEN-781] [JEPSEN-782] the workload ${workload} passes with detours`,
+    FULL_ONLY,
+    async () => {
+      await reach(
+        { workload, faultsMs: 10_000, extras: ['cutOffNodes'] },
+        workload === 'watch' ? 'detourWatch' : 'detourRenewal',
+        'detourWrite',
+        'detourEnded',
+        'balancerChanged',
+        'cutFromLeaderOutlasted',
+        'isolationOutlasted',
+      );
+    },
+  );
 }
 
 test('[JEPSEN-780] [JEPSEN-781] a named workload has these extras only on request', () => {
@@ -63,7 +68,7 @@ test('[JEPSEN-780] [JEPSEN-781] a named workload has these extras only on reques
 
 const ids = isFull ? dialingMutants.map(({ id }) => id) : ['lookup-dropped', 'redial-none'];
 
-test(`[JEPSEN-782] it finds the planted bugs ${ids.join(', ')}`, async () => {
+test(`[JEPSEN-782] it finds the planted bugs ${ids.join(', ')}`, FULL_ONLY, async () => {
   const options = ['--only', ids.join(), '--time', '1s', '--no-shrink', '-w', 'json'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   const results = stdout.trim().split('\n').slice(0, -1);

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { HOLD_SITUATIONS } from '../../jepsen-lite/checkers/callers/situations.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
+import { IS_QUICK } from '../support/forms.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const MAX_SEEDS = 40;
@@ -23,16 +24,15 @@ test('[JEPSEN-470] the workload holds passes, and reaches all of its situations'
 });
 
 /** `npm run test:long` runs it. */
-const skip = process.env['HOLDFAST_LONG'] === undefined;
+const skip = process.env['HOLDFAST_LONG'] === undefined || IS_QUICK;
 const BUGS = ['hold-nested', 'hold-unfenced', 'leader-unleased', 'write-order'];
-const planted = process.env['TEST_QUICK'] === '1' ? BUGS.slice(0, 1) : BUGS;
 
-test(`[JEPSEN-470] it finds the planted bugs ${planted.join(', ')}`, { skip }, async () => {
-  const options = ['--only', planted.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
+test(`[JEPSEN-470] it finds the planted bugs ${BUGS.join(', ')}`, { skip }, async () => {
+  const options = ['--only', BUGS.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
   // With some seeds, a failed call reveals `hold-nested` before the checker of holds has run.
   const { code, stdout, stderr } = await runJepsenLite('mutants', '--first-seed', '2', ...options);
   const lines = stdout.trim().split('\n').slice(0, -1);
   const found = lines.map((line) => JSON.parse(line).outcome.check);
-  assert.deepEqual(found, Array(planted.length).fill('holds'), stderr);
+  assert.deepEqual(found, Array(BUGS.length).fill('holds'), stderr);
   assert.equal(code, 0);
 });

@@ -6,7 +6,7 @@
  * - `--steps a,b`: only these
  * - `--scenarios a,b`: only these of the step `embedded`
  * - `--logs FOLDER`: an existing folder that receives the log of each scenario
- * - `--quick`: the short form for CI, without the step `secrets`, and with five scenarios
+ * - `--quick`: the short form for CI, without `FULL_ONLY_STEPS`, and with three scenarios
  * - `--programs FOLDER`: the programs of Kubernetes and etcd 3.4, instead of those from conda-forge
  */
 import assert from 'node:assert/strict';
@@ -38,13 +38,8 @@ const STEPS: Record<string, Step> = {
   secrets,
   embedded: (lab) => runScenarios(lab, scenarios, values.logs),
 };
-const QUICK_SCENARIOS = [
-  'killed-pods',
-  'first-rollout',
-  'crash-10',
-  'failing-successor',
-  'new-secret',
-];
+const FULL_ONLY_STEPS = new Set(['snapshot', 'roll', 'secrets']);
+const QUICK_SCENARIOS = ['killed-pods', 'first-rollout', 'failing-successor'];
 const BAD_LINE = /.*(Cache consistency check failed|Observed a panic).*/;
 const SHOWN_LINES = 25;
 
@@ -85,7 +80,7 @@ const text = { type: 'string' } as const;
 const { values } = parseArgs({
   options: { steps: text, scenarios: text, logs: text, programs: text, quick: { type: 'boolean' } },
 });
-const quickSteps = Object.keys(STEPS).filter((name) => name !== 'secrets');
+const quickSteps = Object.keys(STEPS).filter((name) => !FULL_ONLY_STEPS.has(name));
 const names = chosen('steps', Object.keys(STEPS), quickSteps);
 const scenarios = chosen('scenarios', Object.keys(SCENARIOS), QUICK_SCENARIOS);
 const folder = resolve(values.programs ?? install());

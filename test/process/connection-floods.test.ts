@@ -253,7 +253,7 @@ const SETUP = {
   serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
 } as const;
 
-const STEP = process.env['TEST_QUICK'] === '1' ? 2 : 1;
+const STEP = process.env['TEST_QUICK'] === '1' ? 4 : 1;
 const TRIED = FLOODS.filter((_, at) => at % STEP === 0);
 
 for (const { name, connections, sends, reads, keys = 0, logs } of TRIED) {

@@ -6,6 +6,9 @@
  *
  * Then it runs the manual's programs through `scenarios.mjs`, for which it installs pm2 from npm.
  * `-- --listings [WORD]` runs only the scenarios, or those with that word in their name.
+ *
+ * `-- --quick` is the short form for CI. It makes one deploy less, scales to 6 replicas in place of
+ * 12, and leaves out the slowest mishap.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -22,8 +25,10 @@ import { installPm2 } from './pm2.mjs';
 import { runScenarios } from './scenarios.mjs';
 
 const IS_LONG = process.argv.includes('--long');
+const IS_QUICK = process.argv.includes('--quick');
 const WORD = process.argv.slice(2).find((one) => !one.startsWith('--')) ?? '';
-const DEPLOYS = IS_LONG ? 20 : 2;
+const DEPLOYS = IS_LONG ? 20 : IS_QUICK ? 1 : 2;
+const SIZES = [3, IS_QUICK ? 6 : 12, 3];
 const MAX_WAIT_MS = 1_500;
 const MAX_STEP_MS = 120_000;
 const KEYS = IS_LONG ? 200_000 : 50_000;
@@ -110,7 +115,7 @@ async function run() {
     const surge = deploy % 2 === 0 ? 1 : 0.25;
     await step(`deploy ${deploy}, surge ${100 * surge}%`, () => service.deploy(surge));
   }
-  for (const count of [3, 12, 3]) await step(`scale to ${count}`, () => service.scaleTo(count));
+  for (const count of SIZES) await step(`scale to ${count}`, () => service.scaleTo(count));
   await step('the leader is killed', killLeader);
   await load(outside);
   await step(`deploy with ${KEYS} keys, surge 100%`, () => service.deploy(1));
@@ -141,6 +146,7 @@ try {
   process.exit(1);
 }
 dns.close();
-if (!(await runScenarios({ isLong: IS_LONG, word: WORD, pm2, logs: directory }))) process.exit(1);
+const choice = { isLong: IS_LONG, isQuick: IS_QUICK, word: WORD };
+if (!(await runScenarios({ ...choice, pm2, logs: directory }))) process.exit(1);
 await pm2.catch(() => undefined);
 rmSync(directory, { recursive: true });

@@ -10,7 +10,7 @@ import { freeAddresses } from '../../dist/test/support/ports.js';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
-import { MISHAPS } from './mishaps.mjs';
+import { MISHAPS, SLOWEST_MISHAP } from './mishaps.mjs';
 import { pm2For } from './pm2.mjs';
 import { untilVoters } from './pods.mjs';
 
@@ -167,7 +167,7 @@ async function killOneOfTwo(scenario, isLong) {
  * `word` selects them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
  * the log of each that fails.
  */
-export async function runScenarios({ isLong, word, pm2, logs }) {
+export async function runScenarios({ isLong, isQuick, word, pm2, logs }) {
   const scenarios = {
     'a deploy with open streams': (one) => deployWithStreams(one, isLong),
     'pods are deleted while they start': (one) => deleteWhileStarting(one, isLong),
@@ -179,8 +179,9 @@ export async function runScenarios({ isLong, word, pm2, logs }) {
     'jobs: one ends its process': poisonJob,
     'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
   };
+  const isChosen = ([name]) => name.includes(word) && !(isQuick && name === SLOWEST_MISHAP);
   const [first, second] = [scenarios, MISHAPS].map((group) =>
-    Object.entries(group).filter(([name]) => name.includes(word)),
+    Object.entries(group).filter(isChosen),
   );
   assert.ok(first.length + second.length > 0, `no scenario has '${word}' in its name`);
   let count = 0;

@@ -110,7 +110,7 @@ describe('.ci/run', { concurrency: true, skip }, () => {
     assert.equal(code, 1);
     assert.match(
       output,
-      /test:deploy\.log <==\noutput of test:deploy\n[^]*FAILED .* test:deploy\n/,
+      /test:deploy\.log <==\noutput of test:deploy\n[^]*FAILED .* test:deploy -- --quick\n/,
     );
     assert.match(output, /^test:deploy\.log:FAILED: a check$/m);
     assert.ok(calls.includes('test:long') && calls.includes('test:browser'));
@@ -128,10 +128,15 @@ describe('.ci/run', { concurrency: true, skip }, () => {
     assert.equal(code, 1);
     const summary = output.slice(output.indexOf('==>'));
     assert.match(summary, /test:replicas\.log <==\noutput of test:replicas\n/);
-    assert.match(summary, /TIMEOUT +\d+ s {2}npm run test:replicas: exceeded its limit of 10 s\n/);
+    assert.match(
+      summary,
+      /TIMEOUT +\d+ s {2}npm run test:replicas -- --quick: exceeded its limit of 10 s\n/,
+    );
     assert.match(summary, /passed .* npm run test:etcd/);
   });
+});
 
+describe('an interrupted .ci/run', { concurrency: true, skip }, () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     test(`${signal} ends all lanes`, async () => {
       const hangs = { HANGS: 'test:compat test:deploy test:simulated' };
@@ -143,7 +148,9 @@ describe('.ci/run', { concurrency: true, skip }, () => {
       });
       assert.equal(code, 1);
       assert.match(output, /the run was interrupted/);
-      assert.deepEqual(calls.slice(-3).toSorted(), hangs.HANGS.split(' '));
+      assert.ok(calls.includes('test:simulated'));
+      const others = calls.filter((name) => name !== 'test:simulated');
+      assert.deepEqual(others.slice(-2).toSorted(), ['test:compat', 'test:deploy']);
     });
   }
 });

@@ -184,12 +184,12 @@ const waiting = [
   ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
   ...part('services', values.store, () => since(FIRST_WITH_SERVICES).flatMap(serviceRuns)),
   ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
-  ...part('access', values.store ?? values.to, () => since('0.0.0').map(accessRun)),
+  ...part('access', values.store ?? values.to ?? values.quick, () => since('0.0.0').map(accessRun)),
   ...part('machines', values.from ?? values.store ?? values.to ?? values.quick, () => [
     { title: 'a state machine', act: upgradeMachines },
   ]),
 ];
-const stuck = part('stuck', values.store, () => releases.flatMap(stuckRuns));
+const stuck = part('stuck', values.store ?? values.quick, () => releases.flatMap(stuckRuns));
 // Nothing is installed from here on, and reading these certificates slows the start of each node.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 

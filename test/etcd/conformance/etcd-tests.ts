@@ -33,7 +33,7 @@ async function runSuite(context: SuiteContext): Promise<void> {
   const program = await buildTests(directory, programsIn(directory));
   const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
   const all = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
-  const names = isQuick ? all.filter((name) => !isSpareVariant(name, all)) : all;
+  const names = isQuick ? sampleOf(all) : all;
   let [passed, excepted] = [0, 0];
   const onOutcome: OnOutcome = (name, isGood, output) => {
     const reason = EXCEPTIONS[name];
@@ -65,6 +65,11 @@ function programsIn(directory: string): string {
   );
   chmodSync(etcd, 0o755);
   return programs;
+}
+
+/** Neighbours in the list test the same command, so every second test reaches most commands. */
+function sampleOf(all: readonly string[]): string[] {
+  return all.filter((name) => !isSpareVariant(name, all)).filter((_, at) => at % 2 === 0);
 }
 
 function isSpareVariant(name: string, all: readonly string[]): boolean {

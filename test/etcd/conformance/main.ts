@@ -5,8 +5,8 @@
  * - `--judges a,b`: only these suites
  * - `--calls N`, `--seed N`: the number and seed of the random calls that a real etcd gets, too
  * - `--only REGEXP`: some of etcd's own tests
- * - `--quick`: the short form for CI, with 8,000 random calls and smaller mirrors. Of etcd's tests
- *   it leaves out a slow one, and most repetitions with other settings of TLS
+ * - `--quick`: the short form for CI, with 4,000 random calls and smaller mirrors, and without
+ *   Patroni. It runs every second of etcd's tests, and few repetitions with other settings of TLS
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync } from 'node:fs';
@@ -41,7 +41,8 @@ const { values } = parseArgs({
   options: { judges: text, calls: text, seed: text, only: text, quick: { type: 'boolean' } },
 });
 const isQuick = values.quick === true;
-const names = values.judges?.split(',') ?? SUITES.map(({ name }) => name);
+const usual = SUITES.filter((suite) => !(isQuick && suite === PATRONI));
+const names = values.judges?.split(',') ?? usual.map(({ name }) => name);
 const suites = SUITES.filter(({ name }) => names.includes(name));
 if (suites.length < names.length) {
   throw new Error(`--judges: choose from ${SUITES.map(({ name }) => name).join(', ')}`);
@@ -75,7 +76,7 @@ try {
     const { name } = suite;
     const directory = join(root, name);
     mkdirSync(directory);
-    const calls = Number(values.calls ?? (isQuick ? 8_000 : 100_000));
+    const calls = Number(values.calls ?? (isQuick ? 4_000 : 100_000));
     const seed = Number(values.seed ?? 1);
     await suite
       .check({ directory, guard, report, calls, seed, isQuick, only: values.only })
