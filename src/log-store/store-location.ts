@@ -3,6 +3,7 @@ import { readlinkSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { LogStore } from './contract.ts';
 import type { DurableKind } from './data-directory.ts';
+import { isMovedLink } from './moved-link.ts';
 
 export interface StoreLocation {
   readonly kind: DurableKind;
@@ -36,6 +37,7 @@ export function realPathOf(given: string): string {
     if (Object(error).code !== 'ENOENT' || dirname(path) === path) return path;
   }
   const parent = realPathOf(dirname(path));
+  if (isMovedLink(path)) return join(parent, basename(path));
   try {
     return realPathOf(resolve(parent, readlinkSync(path)));
   } catch {

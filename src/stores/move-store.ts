@@ -18,12 +18,13 @@ import { copyWhileOpen } from '../log-store/fill/copy-store.ts';
 import { markOf } from '../log-store/fill/incomplete.ts';
 import type { LogStore } from '../log-store/index.ts';
 import { whileLocked, type StillLocked } from '../log-store/lock/data-lock.ts';
+import { isMovedLink, leaveMovedLink, removeMovedLink } from '../log-store/moved-link.ts';
 import { markedKind } from '../log-store/store-directory.ts';
 import type { StoreLocation } from '../log-store/store-location.ts';
 import { renameSync } from '../system/rename.ts';
 import { storeAt } from './built-in.ts';
 import { describeStore, isSameStore, locationIn, viewDirectory } from './directory-view.ts';
-import { writeRecord } from './store-record.ts';
+import { readRecord, writeRecord } from './store-record.ts';
 
 /** The folder in the data directory to which the old store is moved before it is deleted. */
 const FORMER = 'former-store';
@@ -150,6 +151,7 @@ async function copyStore(old: LogStore, move: LockedMove, afterCopy?: AfterCopy)
         onProgress(`copied ${inMegabytes(copiedBytes)} of ${inMegabytes(totalBytes)} MB`);
       },
       async after() {
+        removeMovedLink(locationIn(data, to).path);
         moveFiles(readdirSync(temporary), to, temporary, data, stillLocked);
         await afterCopy?.();
       },
@@ -212,7 +214,9 @@ async function remove(store: StoreLocation, { data, stillLocked }: LockedMove): 
   if (path === data) return await (await storeAt(store)).destroy();
   const temporary = join(data, FORMER);
   mkdirSync(temporary, { mode: 0o700 });
+  const isOfService = readRecord(data).kind !== undefined;
   renameSync(path, join(temporary, STORE_NAMES[kind]));
+  if (isOfService) leaveMovedLink(path);
   syncDirectory(data);
   await removeRemains(data);
 }
@@ -226,7 +230,9 @@ async function removeRemains(data: string): Promise<void> {
   for (const folder of [join(data, FORMER), join(data, CHANGING)]) {
     if (existsSync(join(folder, STORE_NAMES.sqlite)) && !storeKindsIn(data).includes('sqlite')) {
       const names = readdirSync(data).filter((name) => isPartOfStore(name, 'sqlite'));
-      for (const name of names) await rm(join(data, name), { force: true });
+      for (const path of names.map((name) => join(data, name))) {
+        if (!isMovedLink(path)) await rm(path, { force: true });
+      }
     }
     await rm(folder, { recursive: true, force: true });
   }

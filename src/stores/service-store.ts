@@ -5,6 +5,7 @@ import { DRIVERS, type DurableKind } from '../log-store/data-directory.ts';
 import { replaceFile } from '../log-store/directory.ts';
 import { whileOpen } from '../log-store/fill/fill-store.ts';
 import { isBlank, makeDirectory, type LogStore } from '../log-store/index.ts';
+import { isMovedLink, removeMovedLink } from '../log-store/moved-link.ts';
 import { locationOf, realPathOf, type StoreLocation } from '../log-store/store-location.ts';
 import { dateNow } from '../system/index.ts';
 import { loadKind, storeAt } from './built-in.ts';
@@ -86,7 +87,8 @@ export class ServiceStore {
     }
     if (typeof option !== 'object') return await this.#builtIn(view, option);
     const given = knownAs(option);
-    const successor = successorOf(view, given);
+    const hasLeft = given.path !== undefined && isMovedLink(given.path);
+    const successor = successorOf(view, given, hasLeft);
     if (successor === undefined) return await this.#adopt(view, option, given, hadData);
     const fact = `the data have moved from ${given.path} to ${describeStore(successor)}`;
     this.#log('warn', `${fact}, which this process uses: write \`store: '${successor.kind}'\``);
@@ -101,7 +103,10 @@ export class ServiceStore {
     const isSettled = view.remembered === undefined && view.inside.length <= 1;
     // Release 0.6.0 rejects other files in a directory that is a store itself, once it is emptied.
     if (isSettled && path !== view.data && view.record.kind !== kind) this.#remember({ kind });
-    if (type === 'open') return store;
+    if (type === 'open') {
+      removeMovedLink(location.path);
+      return store;
+    }
     try {
       await this.#move(location.kind);
       return store;
@@ -149,6 +154,7 @@ export class ServiceStore {
     if (warning !== undefined) this.#log('warn', warning);
     else if (isEmpty && hadData) this.#log('warn', lossWarning(view, given));
 
+    if (given.path !== undefined) removeMovedLink(given.path);
     if (isSameOption(currentStore(view), given)) return store;
     // A store that does not open must not replace the remembered one.
     if (given.path !== undefined) await opensBlank(store);

@@ -82,12 +82,19 @@ export function checkTarget({ data, inside, remembered }: DirectoryView, to: Dur
   );
 }
 
-/** Returns the store to which the data of this instance were moved, if they were. */
-export function successorOf(view: DirectoryView, given: KnownStore): StoreLocation | undefined {
+/**
+ * Returns the store to which the data of this instance were moved, if they were.
+ * @param hasLeft whether a move has left its link at the instance's path
+ */
+export function successorOf(
+  view: DirectoryView,
+  given: KnownStore,
+  hasLeft: boolean,
+): StoreLocation | undefined {
   const { movedFrom } = view.record;
   if (movedFrom === undefined || view.remembered !== undefined) return undefined;
   if (view.inside.length === 1 && isSameStore(view.inside[0]!, given)) return undefined;
-  return isSameStore(movedFrom, given) || hasWandered(movedFrom, given)
+  return hasLeft || isSameStore(movedFrom, given) || hasWandered(movedFrom, given)
     ? view.inside[0]
     : undefined;
 }

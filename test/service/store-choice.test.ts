@@ -9,6 +9,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -67,11 +68,30 @@ test('[SWAP-1] [SWAP-2] the newer of two processes decides, and others follow', 
   assert.equal(await shop.kindFor(shop.process('file')), 'file');
 });
 
+test('[SWAP-2] no empty store appears where the data have left, until they return', async (t) => {
+  const shop = new Directory(t);
+  await shop.write();
+  const formers = [
+    ['sqlite', () => new FileLogStore({ path: join(shop.data, 'holdfast-log') })],
+    ['level', () => new SqliteLogStore({ path: join(shop.data, 'holdfast.db') })],
+    ['file', () => new LevelLogStore({ path: join(shop.data, 'level') })],
+  ] as const;
+  for (const [to, former] of formers) {
+    assert.equal(await shop.kindFor(shop.process(to)), to);
+    await assert.rejects(opens(former()), { code: 'data-directory' });
+    assert.equal(await shop.kindFor(shop.process(former())), to);
+  }
+  rmSync(join(shop.data, 'holdfast-log'), { recursive: true });
+  await shop.write('level');
+});
+
 test('[SWAP-2] a store that 0.6.0 creates after a move is set aside', async (t) => {
   const shop = new Directory(t);
   await shop.write();
   await shop.kindFor(shop.process('sqlite'));
   const stray = new FileLogStore({ path: join(shop.data, 'holdfast-log') });
+  // The file system may have no links.
+  unlinkSync(join(shop.data, 'holdfast-log'));
   await opens(stray);
   assert.equal(await shop.kindFor(shop.process('file')), 'file');
   assert.match(shop.log(), /warn: the file store .* is now in ROOT.data.unused-store-/);

@@ -11,6 +11,7 @@ import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 
 const INSTANCE = "new FileLogStore({ path: 'own' })";
+const INSIDE = "new FileLogStore({ path: 'inside/holdfast-log' })";
 
 /** Resolves to the next count of a service, or to the code of its failed start. */
 async function count(build: Build, cwd: string, data: string, store: string): Promise<string> {
@@ -45,6 +46,11 @@ export async function swapStores(
     step(to, 'apart', INSTANCE, '2'),
     step(to, 'apart', "'level'", '3'),
     step(from, 'apart', INSTANCE, 'corrupt-data'),
+
+    step(from, 'inside', INSIDE, '1'),
+    step(to, 'inside', "'level'", '2'),
+    step(from, 'inside', INSIDE, 'data-directory'),
+    step(to, 'inside', INSIDE, '3'),
   ];
   await runSteps(steps, report).finally(() => rmSync(directory, { recursive: true }));
 }
