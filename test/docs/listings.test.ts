@@ -147,3 +147,19 @@ test('the unit tests of a job and a lock pass in one file', async () => {
     assert.match(stdout, /^# pass 2$/m);
   });
 });
+
+test('a sign-in code works once, for ten minutes, and not after five guesses', async () => {
+  const lines = await linesOf(
+    TEST_SERVICE,
+    listing('logins-and-rate-limits', 'function redeem'),
+    `const [ada, bob, eve] = await Promise.all(['ada', 'bob', 'eve'].map(newCode));
+    console.log(...(await Promise.all([redeem('ada', ada), redeem('ada', ada)])));
+    for (let i = 0; i < 5; i++) await redeem('eve', 'wrong');
+    console.log(await redeem('eve', eve));
+    await node.advance('11m');
+    console.log(await redeem('bob', bob));
+    await node.advance('50m');
+    console.log(await redeem('eve', await newCode('eve')));`,
+  );
+  assert.deepEqual(lines, ['true false', 'false', 'false', 'true']);
+});
