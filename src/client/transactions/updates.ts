@@ -68,12 +68,8 @@ export class Updates {
       waitsFor: 'queue',
     };
     this.#limit(update, `the update of '${textOf(name)}'`);
-    const earlier = this.#queues.get(name) ?? Promise.resolve();
-    const result = update.end.race(earlier).then(() => this.#run(update));
-    const all = this.#leaveQueue(name, [earlier, result]);
-    this.#queues.set(name, all);
     try {
-      return await result;
+      return await this.#enqueue(name, update);
     } finally {
       update.end.dispose();
     }
@@ -84,11 +80,17 @@ export class Updates {
     this.#closed.abort();
   }
 
-  #leaveQueue(name: ByteString, updates: readonly Promise<unknown>[]): Promise<void> {
-    const ended: Promise<void> = Promise.allSettled(updates).then(() => {
-      if (this.#queues.get(name) === ended) this.#queues.delete(name);
-    });
-    return ended;
+  #enqueue(name: ByteString, update: Update): Promise<Found> {
+    const earlier = this.#queues.get(name) ?? Promise.resolve();
+    const result = update.end.race(earlier).then(() => this.#run(update));
+    // An update may end before the earlier ones. The queue keeps none of their results.
+    const ended: Promise<void> = Promise.allSettled([earlier, result])
+      .then(() => undefined)
+      .finally(() => {
+        if (this.#queues.get(name) === ended) this.#queues.delete(name);
+      });
+    this.#queues.set(name, ended);
+    return result;
   }
 
   #limit(update: Update, what: string): void {
