@@ -1,8 +1,8 @@
 /** A store for express-session, whose logins all processes share. */
-import { callbackify } from 'node:util';
+import { callbackify, isDeepStrictEqual } from 'node:util';
 import type { Registry } from '../../src/client/index.ts';
 import { checkArgument, storeSettings } from './arguments.ts';
-import { StoredSessions } from './stored-sessions.ts';
+import { StoredSessions, type Fields } from './stored-sessions.ts';
 import { Turns } from './turns.ts';
 
 /** Options of `sessionStore`. */
@@ -13,8 +13,9 @@ export interface SessionStoreOptions {
    * How many keys the sessions may take; 10,000 by default. A session takes one for each KiB, and
    * may have 512 KiB. Requests in flight in other processes may exceed the bound.
    *
-   * From 75% on, a new session ends after a minute unless it is used again, and an empty one is not
-   * stored. At 100%, saving a new one fails with `state-full`. Existing ones can grow up to 125%.
+   * From 75% on, an empty session is not stored. At 100%, a new session replaces the oldest ones
+   * whose cookies never came back. If there is none, saving it fails with `state-full`. Existing
+   * sessions can grow up to 125%.
    */
   readonly maxKeys?: number;
 }
@@ -31,6 +32,13 @@ interface BaseStore {
   createSession(request: unknown, data: object): object;
 }
 
+/** The stored session that an object stands for, as it was loaded or last saved. */
+interface Origin {
+  readonly id: string;
+  readonly createRevision: number;
+  readonly fields: Fields;
+}
+
 type Callback = (error: unknown, result?: unknown) => void;
 
 const DAY_MS = 86_400_000;
@@ -38,7 +46,8 @@ const DAY_MS = 86_400_000;
 /**
  * Returns a store for express-session, whose default export is the first argument. A session lasts
  * for its cookie's `maxAge`, or else a day, after its last request. To save writes, it may end 1%
- * earlier. Saving a session that has ended since it was loaded does nothing.
+ * earlier. A save writes only the properties that its request has changed, and nothing if the
+ * session has ended since it was loaded.
  *
  * The store has `length` and `clear`, but not `all`. It needs permission to read and write its
  * prefix.
@@ -58,26 +67,29 @@ export function sessionStore<Store>(
 }
 
 function storeOver(Base: new () => BaseStore, sessions: StoredSessions): BaseStore {
-  /**
-   * The stored session that each object stands for. `set` only replaces such a session, so a slow
-   * request cannot undo a logout, and a logout leaves no marker that takes room.
-   */
-  const origins = new WeakMap<object, { readonly id: string; readonly createRevision: number }>();
+  /** With these a slow request cannot undo a logout, which needs no marker that takes room. */
+  const origins = new WeakMap<object, Origin>();
 
   async function load(id: string): Promise<object | null> {
     const stored = await sessions.read(id);
     if (stored === undefined) return null;
-    origins.set(stored.data, { id, createRevision: stored.first.createRevision });
-    return stored.data;
+    const data = structuredClone(stored.data);
+    origins.set(data, { id, createRevision: stored.first.createRevision, fields: stored.data });
+    return data;
   }
 
   async function save(id: string, data: SessionData): Promise<void> {
     const ttlMs = ttlMsOf(data);
     if (ttlMs <= 0) return sessions.destroy(id);
+    const fields: Fields = JSON.parse(JSON.stringify(data));
     const origin = origins.get(data);
-    if (origin?.id === id) return sessions.replace(id, origin.createRevision, data, ttlMs);
-    const createRevision = await sessions.create(id, data, ttlMs);
-    if (createRevision !== undefined) origins.set(data, { id, createRevision });
+    if (origin?.id === id) {
+      await sessions.change(id, origin.createRevision, changedFields(origin.fields, fields), ttlMs);
+      origins.set(data, { ...origin, fields });
+      return;
+    }
+    const createRevision = await sessions.create(id, fields, ttlMs);
+    if (createRevision !== undefined) origins.set(data, { id, createRevision, fields });
   }
 
   /** A write reads first, so a `destroy` could otherwise overtake a `set` that was not awaited. */
@@ -118,6 +130,14 @@ function storeOver(Base: new () => BaseStore, sessions: StoredSessions): BaseSto
     }
   }
   return new HoldfastStore();
+}
+
+/** Returns the fields that differ, with undefined for a removed one. */
+function changedFields(before: Fields, after: Fields): Fields {
+  const changed = Object.keys({ ...before, ...after }).filter(
+    (name) => !isDeepStrictEqual(before[name], after[name]),
+  );
+  return Object.fromEntries(changed.map((name) => [name, after[name]]));
 }
 
 function report(result: Promise<unknown>, done: Callback = () => undefined): void {

@@ -15,19 +15,22 @@ import {
 import { warnOnce } from '../../src/system/index.ts';
 import { keyPart } from './arguments.ts';
 import { KeyCount } from './key-count.ts';
+import { FIRST_PART, UnusedSessions } from './unused-sessions.ts';
 
-interface Content {
-  readonly data: object;
-  /** The expiry as `Date.now()` counts. On an idle follower, a record's `ttlMs` is too high. */
-  readonly expires: number;
+/** A session as JSON has it. */
+export type Fields = Record<string, unknown>;
+
+interface Stored {
+  readonly data: Fields;
+  readonly first: RegistryRecord;
+  readonly partCount: number;
 }
 
 const PART_BYTES = KIB;
 /** A transaction can write so many parts, and one page can hold them. */
 const MAX_PARTS = 512;
-/** From this share of `maxKeys` on, a new session lasts `TRIAL_MS` unless it is used again. */
-const TRIAL_SHARE = 0.75;
-const TRIAL_MS = 60_000;
+/** From this share of `maxKeys` on, the store warns, and saves no empty session. */
+const WARNING_SHARE = 0.75;
 /** Existing sessions may grow up to this share, so that a flood of new ones does not break them. */
 const GROWTH_SHARE = 1.25;
 /** A touch writes nothing while the session has this share of its TTL left. */
@@ -38,61 +41,66 @@ export class StoredSessions {
   readonly #prefix: string;
   readonly #maxKeys: number;
   readonly #count: KeyCount;
+  readonly #unused: UnusedSessions;
 
   constructor(registry: Registry, prefix: string, maxKeys: number) {
     this.#registry = registry;
     this.#prefix = prefix;
     this.#maxKeys = maxKeys;
     this.#count = new KeyCount(registry, prefix);
+    this.#unused = new UnusedSessions(registry, prefix, maxKeys);
   }
 
   /** Returns a session, with the record of its first part. */
-  async read(id: string): Promise<(Content & { readonly first: RegistryRecord }) | undefined> {
+  async read(id: string): Promise<Stored | undefined> {
     const parts: RegistryRecord[] = [];
     for await (const part of this.#registry.records({ prefix: this.#prefixOf(id) }))
       parts.push(part);
     const [first] = parts;
     if (first === undefined) return undefined;
-    const content: Content = JSON.parse(Buffer.concat(parts.map(({ value }) => value)).toString());
-    return { ...content, first };
+    const data: Fields = JSON.parse(Buffer.concat(parts.map(({ value }) => value)).toString());
+    return { data, first, partCount: parts.length };
   }
 
   /** Resolves to the session's `createRevision`; undefined if an empty one was not stored. */
-  async create(id: string, data: object, ttlMs: number): Promise<number | undefined> {
+  async create(id: string, data: Fields, ttlMs: number): Promise<number | undefined> {
+    const parts = partsOf(data);
     await this.#count.refresh();
-    const isNearlyFull = this.#count.value >= TRIAL_SHARE * this.#maxKeys;
-    if (isNearlyFull) {
-      warnOnce('HOLDFAST_SESSIONS_FULL', `new sessions end early: ${this.#advice()}`);
+    if (this.#count.value >= WARNING_SHARE * this.#maxKeys) {
+      warnOnce('HOLDFAST_SESSIONS_FULL', `the session store is nearly full: ${this.#advice()}`);
       if (Object.keys(data).every((name) => name === 'cookie')) return undefined;
     }
-    const grantedMs = isNearlyFull ? Math.min(ttlMs, TRIAL_MS) : ttlMs;
-    const parts = partsOf(data, grantedMs);
+    while (this.#count.value + parts.length > this.#maxKeys && (await this.#unused.endOldest())) {
+      await this.#count.refresh();
+    }
     this.#checkRoom(parts.length, 1);
-    return this.#count.add(parts.length, this.#write(id, parts, grantedMs));
+    return this.#count.add(parts.length, this.#write(id, parts, ttlMs));
   }
 
-  /** Replaces the session that was created at this revision, unless it has ended. */
-  async replace(id: string, createRevision: number, data: object, ttlMs: number): Promise<void> {
-    const parts = partsOf(data, ttlMs);
-    const before =
-      parts.length > 1 ? await this.#registry.count({ prefix: this.#prefixOf(id) }) : 1;
-    const growth = Math.max(parts.length - before, 0);
-    if (growth > 0) {
-      await this.#count.refresh();
-      this.#checkRoom(growth, GROWTH_SHARE);
+  /** Sets fields of the session that was created at this revision, unless it has ended. */
+  async change(id: string, createRevision: number, fields: Fields, ttlMs: number): Promise<void> {
+    for (;;) {
+      const stored = await this.read(id);
+      if (stored?.first.createRevision !== createRevision) return;
+      const parts = partsOf({ ...stored.data, ...fields });
+      const growth = Math.max(parts.length - stored.partCount, 0);
+      if (growth > 0) {
+        await this.#count.refresh();
+        this.#checkRoom(growth, GROWTH_SHARE);
+      }
+      const write = this.#write(id, parts, ttlMs, isUnchanged(stored));
+      if ((await this.#count.add(growth, write)) !== undefined) return;
     }
-    const isSame = compare.createRevision(this.#keyOf(id, 0)).equals(createRevision);
-    await this.#count.add(growth, this.#write(id, parts, ttlMs, isSame));
   }
 
   /** Extends a session's TTL. It does without `expire`, so it also works during an upgrade. */
   async touch(id: string, ttlMs: number): Promise<void> {
     const stored = await this.read(id);
     if (stored === undefined) return;
-    const { first, data, expires } = stored;
-    if (Math.min(first.ttlMs ?? 0, expires - Date.now()) >= FRESH_SHARE * ttlMs) return;
-    const isUnchanged = compare.modRevision(first.key).equals(first.modRevision);
-    await this.#write(id, partsOf(data, ttlMs), ttlMs, isUnchanged);
+    const { first, data } = stored;
+    // The first touch always writes: see `UnusedSessions`.
+    if (first.version > 1 && (first.ttlMs ?? 0) >= FRESH_SHARE * ttlMs) return;
+    await this.#write(id, partsOf(data), ttlMs, isUnchanged(stored));
   }
 
   async destroy(id: string): Promise<void> {
@@ -106,7 +114,7 @@ export class StoredSessions {
   async length(): Promise<number> {
     let length = 0;
     for await (const { key } of this.#registry.records({ prefix: this.#prefix, keysOnly: true })) {
-      if (key.endsWith('/000')) length++;
+      if (key.endsWith(`/${FIRST_PART}`)) length++;
     }
     return length;
   }
@@ -146,10 +154,12 @@ export class StoredSessions {
   }
 }
 
-function partsOf(data: object, ttlMs: number): Uint8Array[] {
-  const bytes = Buffer.from(
-    JSON.stringify({ data, expires: Date.now() + ttlMs } satisfies Content),
-  );
+function isUnchanged({ first }: Stored): Comparison {
+  return compare.modRevision(first.key).equals(first.modRevision);
+}
+
+function partsOf(data: Fields): Uint8Array[] {
+  const bytes = Buffer.from(JSON.stringify(data));
   const length = Math.ceil(bytes.length / PART_BYTES);
   if (length > MAX_PARTS) {
     throw new HoldfastError('too-large', `a session may have ${MAX_PARTS} KiB, not ${length} KiB`);

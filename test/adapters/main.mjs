@@ -148,11 +148,12 @@ async function flood(cookie) {
     while (callers < last) {
       const caller = ++callers;
       const { status, body } = await replicas.post('/login/visit', { caller });
-      assert.ok(status === 200 || body === 'state-full', `${status} ${String(body)}`);
+      assert.equal(status, 200, String(body));
       if (caller % 250 !== 0) continue;
       const job = await replicas.post('/job');
       assert.equal(job.status, 200, `jobs.add: ${String(job.body)}`);
       assert.equal(await userOf(cookie), 'ada');
+      assert.equal(await userOf(await logIn()), 'ada');
     }
   });
 }

@@ -124,12 +124,41 @@ test('[FRAMEWORK-9] neither a touch nor a save undoes a logout', async () => {
   assert.deepEqual(await here.get('a'), login('bob'));
 });
 
-test('[FRAMEWORK-10] a full store keeps its logins, and has room after a minute', async () => {
+test('[FRAMEWORK-9] a save writes only what its request has changed', async () => {
+  await using node = testService();
+  const stores = times(3, () => sessionsOf(node.registry));
+  await stores[0]!.set('a', { ...login(), cart: [] });
+  const loaded = (await Promise.all(stores.map((store) => store.get('a')))) as Data[];
+  delete loaded[0]!['user'];
+  (loaded[1]!['cart'] as string[]).push('tea');
+  loaded[2]!['theme'] = 'dark';
+  await Promise.all(stores.map((store, at) => store.set('a', loaded[at]!)));
+  assert.deepEqual(await stores[0]!.get('a'), { cookie, cart: ['tea'], theme: 'dark' });
+});
+
+test('[FRAMEWORK-10] a flood displaces its own oldest sessions, and no login', async () => {
+  await using node = testService();
+  const sessions = sessionsOf(node.registry, 20);
+  const flood = async (name: string, count: number) => {
+    for (let at = 0; at < count; at++) await sessions.set(name + at, login('x'.repeat(1_500)));
+  };
+  await flood('early', 30);
+  await sessions.set('ada', login());
+  await flood('next', 8);
+  await sessions.touch('ada', login());
+  await flood('late', 30);
+  assert.deepEqual(await sessions.get('ada'), login());
+  assert.equal(await node.registry.count(), 19);
+});
+
+test('[FRAMEWORK-10] a store that is full of used sessions keeps them', async () => {
   await using node = testService();
   const sessions = sessionsOf(node.registry, 20);
   const ada = login();
   await sessions.set('ada', ada);
+  await sessions.touch('ada', ada);
   await Promise.allSettled(times(50, (at) => sessions.set(`flood${at}`, login())));
+  await Promise.all(times(50, (at) => sessions.touch(`flood${at}`, login())));
   assert.equal(await sessions.length(), 20);
   await assert.rejects(sessions.set('bob', login()), { code: 'state-full', message: /maxKeys/ });
   await sessions.set('empty', { cookie });
@@ -141,9 +170,7 @@ test('[FRAMEWORK-10] a full store keeps its logins, and has room after a minute'
     await resize(bytes);
     assert.deepEqual(await sessions.get('ada'), ada);
   }
-  await sessions.touch('flood18', login());
-  await node.advance('61s');
-  assert.equal(await sessions.length(), 16);
+  await node.advance('101s');
   await sessions.set('bob', login());
   await sessions.clear();
   await Promise.allSettled(times(20, (at) => sessions.set(`large${at}`, login('x'.repeat(5_000)))));

@@ -16,8 +16,8 @@ await check('rateLimitStore continues a stored counter', async () => {
 });
 
 await check('sessionStore reads a stored session', async () => {
-  await registry.put('express-sessions/a/000', '{"data":{"user":');
-  await registry.put('express-sessions/a/001', '"ada"},"expires":0}');
+  await registry.put('express-sessions/a/000', '{"user":');
+  await registry.put('express-sessions/a/001', '"ada"}');
   const store = sessionStore({ Store: EventEmitter }, registry, { maxKeys: 10 });
   deepEqual(await promisify(store.get.bind(store))('a'), { user: 'ada' });
 });
