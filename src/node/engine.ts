@@ -243,6 +243,7 @@ export class Engine {
     const { runtime, options } = this.context;
     if (options.downtime === undefined) return undefined;
     this.#part({ tick: () => this.clock.countOutage() });
+    this.#part({ tick: () => options.downtime?.timeReached(this.clock.time) });
     return this.#part(new Downtime(runtime, options.downtime, options.store, this));
   }
 

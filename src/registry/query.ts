@@ -78,9 +78,9 @@ function dispatch(
   const { revision } = store;
   switch (query.type) {
     case 'get':
-      return get(state, timeOf(state, leases), query.key);
+      return get(state, timeForTtls(state, leases), query.key);
     case 'range':
-      return runRangeQuery(state, timeOf(state, leases), query);
+      return runRangeQuery(state, timeForTtls(state, leases), query);
     case 'lockQueue':
       return lockQueue(state, leases, query);
     case 'lockPlace':
@@ -127,6 +127,11 @@ function dispatch(
     default:
       return unreachable(query);
   }
+}
+
+/** The time from which a client computes what is left of a TTL. */
+function timeForTtls(state: RegistryState, leases: Leases): number {
+  return Math.max(timeOf(state, leases), leases.reached ?? 0);
 }
 
 function get(state: RegistryState, time: number, key: ByteString): QueryResponse {

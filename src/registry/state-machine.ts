@@ -152,6 +152,11 @@ export class RegistryStateMachine {
     return this.#current.state.dates;
   }
 
+  /** See `DatedState.timeReached` of the node. */
+  timeReached(time: number): void {
+    this.leaderSide.leases.reached = time;
+  }
+
   /** See `DatedState.hasOverdueAt` of the node. */
   hasOverdueAt(time: number): boolean {
     const { store, machines } = this.#current.state;

@@ -45,6 +45,21 @@ test('[API-1004] an update keeps TTL and session; only a new key gets its option
   assert.equal((await run(registry.update('c', addOne, { persist: true }))).ttlMs, undefined);
 });
 
+test('[API-1004] a sliding TTL is no conflict, unlike a new value', async () => {
+  const { registry, run } = raisedHarness();
+  await run(registry.put('k', '1', { ttl: '1m' }));
+  const seen: string[] = [];
+  const updated = registry.update('k', async (record) => {
+    if (seen.push(record!.text()) === 1) await registry.increment('k');
+    await registry.expire('k', '1h');
+    record!.value[0]! += 1;
+    return record!.value;
+  });
+  const record = await run(updated);
+  assert.deepEqual([...seen, record.text()], ['1', '2', '3']);
+  assert.ok(record.ttlMs! > 60_000);
+});
+
 test('[API-1004] a function sees a delete that came between, and can leave it so', async () => {
   const { registry, run } = raisedHarness();
   await run(registry.put('login', 'ada'));

@@ -72,6 +72,13 @@ class Service {
     return [...new Set(results)];
   }
 
+  timeLeft(name: string, key: string): number {
+    const query = encodeQuery({ type: 'get', key });
+    const found = decodeQueryResponse(this.#registries.get(name)!.query(query));
+    assert.ok(found.type === 'get');
+    return found.view.record!.expiresAt! - found.time;
+  }
+
   #keysOf(name: string): string {
     const registry = this.#registries.get(name)!;
     return ['short', 'long']
@@ -96,6 +103,14 @@ async function started(countsDowntime = true): Promise<Service> {
   assert.deepEqual(await service.read(), ['short,long']);
   return service;
 }
+
+test('[API-122] the time left runs down on the followers of an idle service too', async () => {
+  const service = new Service();
+  service.start(ALL);
+  await service.put('long', 600_000);
+  await service.pass(29_500);
+  for (const name of ALL) assert.ok(Math.abs(service.timeLeft(name, 'long') - 570_000) < 500, name);
+});
 
 test('[SERVICE-30] no read after a restart of all shows an expired key', async () => {
   const service = await started();

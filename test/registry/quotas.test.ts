@@ -102,7 +102,7 @@ test('[SM-133] [SM-134] [SM-135] random commands keep to the quotas, which count
         rejections++;
       }
     }),
-    { numRuns: 100 },
+    { numRuns: 250 },
   );
   assert.ok(rejections > 10, `${rejections} refusals`);
 });

@@ -131,10 +131,10 @@ export interface RegistryRecord {
    */
   readonly expiresAt: number | undefined;
   /**
-   * Time until the key expires, in ms, as of the response. The responding node counts from the last
-   * log entry it knows of, which may be old on a follower of an idle cluster. Undefined if the key
-   * never expires, in records that a transaction read or removed, in the results of `delete` and
-   * `changes`, and in watch events.
+   * Time until the key expires, in ms, as of the response. With fixed peers, a follower counts from
+   * its last log entry, which may be old in an idle cluster. Undefined if the key never expires, in
+   * records that a transaction read or removed, in the results of `delete` and `changes`, and in
+   * watch events.
    */
   readonly ttlMs: number | undefined;
   /**

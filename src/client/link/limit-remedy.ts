@@ -11,6 +11,9 @@ const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
   'quotaBytes',
 ]);
 
+const ONE_CHANGE =
+  'give each key one operation. In place of op.expire, op.put and op.increment take { ttl }';
+
 /**
  * Rewords a node's message, and appends the command that changes the exceeded limits. This is done
  * in the client because the registry stores its errors as results, which must be identical on all
@@ -19,6 +22,7 @@ const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
  */
 export function withRemedy(sent: string, ...errors: readonly ErrorFields[]): string {
   const message = shownRejection(sent);
+  if (errors.some(({ reason }) => reason === 'duplicate-key')) return `${message}: ${ONE_CHANGE}`;
   // Deduplicate, since the errors of several nodes may name the same limit.
   const limits = new Set(errors.flatMap(({ limit }) => limit ?? []));
   const names = [...limits].filter((limit) => !WITHOUT_REMEDY.has(limit));

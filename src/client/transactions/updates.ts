@@ -1,8 +1,9 @@
 /** `Registry.update`: a loop of swaps, with one queue for each key. */
-import { HoldfastError, jitteredBackoffMs, type Backoff } from '../../base/index.ts';
+import { HoldfastError, jitteredBackoffMs, KIB, type Backoff } from '../../base/index.ts';
 import type { ByteString } from '../../registry/schema/index.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
 import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
+import type { Comparison } from '../api/transactions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { getKey } from '../keys/key-reads.ts';
 import { registryClosed } from '../link/errors.ts';
@@ -24,6 +25,8 @@ const BACKOFF: Backoff = { firstMs: 4, maxMs: 250 };
  * overtakes the next update of the client that won, whose queue would otherwise starve all others.
  */
 const SWAPS_PER_READ = 2;
+/** A swap does not send a longer value back, since both values must fit into one command. */
+const MAX_COMPARED_BYTES = 64 * KIB;
 
 /** What an update can wait for at its deadline. Reads and swaps have their own errors. */
 const DELAYS = {
@@ -112,11 +115,13 @@ export class Updates {
       let record = await getKey(this.#calls, update.key, this.#callOptions(update));
       for (let swaps = 0; swaps < SWAPS_PER_READ; swaps++) {
         update.end.throwIfEnded();
+        // These copy the value, which the function may alter.
+        const conditions = unchanged(update.key, record);
         update.waitsFor = 'change';
         const value = await update.end.race(Promise.resolve(record).then(update.change));
         if (value === undefined) return record;
         update.waitsFor = 'backoff';
-        const { succeeded, results } = await this.#swap(update, record, value);
+        const { succeeded, results } = await this.#swap(update, record, conditions, value);
         [record] = results;
         if (succeeded) return record;
       }
@@ -128,12 +133,13 @@ export class Updates {
   #swap(
     update: Update,
     before: Found,
+    conditions: readonly Comparison[],
     value: Value | object,
   ): Promise<{ readonly succeeded: boolean; readonly results: readonly [Found] }> {
     const { key, options } = update;
     const { session } = options;
     return transaction(this.#commit)
-      .if(compare.modRevision(key).equals(before?.modRevision ?? 0))
+      .if(...conditions)
       .then(before ? replaceOperation(before, value) : putOperation(key, value, options))
       .else(rereadOperation(key))
       .commit({ ...this.#callOptions(update), ...(session !== undefined && { session }) });
@@ -145,4 +151,16 @@ export class Updates {
     const timeout = Math.max(1, Math.ceil(deadlineMs - this.#calls.environment.now()));
     return signal === undefined ? { timeout } : { timeout, signal };
   }
+}
+
+/** A key with a TTL is compared by its content, or frequent calls of `expire` would starve it. */
+function unchanged(key: Key, before: Found): readonly Comparison[] {
+  if (before?.expiresAt === undefined || before.value.length > MAX_COMPARED_BYTES) {
+    return [compare.modRevision(key).equals(before?.modRevision ?? 0)];
+  }
+  return [
+    compare.createRevision(key).equals(before.createRevision),
+    compare.session(key).equals(before.session ?? 0),
+    compare.value(key).equals(before.value),
+  ];
 }

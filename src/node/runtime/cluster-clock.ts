@@ -45,6 +45,11 @@ export class ClusterClock {
     return Math.floor(this.#time);
   }
 
+  /** The cluster time that this node has last counted, in whole ms. */
+  get time(): number {
+    return Math.floor(this.#time);
+  }
+
   /** Advances a follower's cluster time. Call after each message from the current leader. */
   heardLeader(): void {
     const { lastIndex, lastTime } = this.#raft;

@@ -101,6 +101,8 @@ export interface DatedState {
   timeAt(date: number, note: Uint8Array | undefined): number;
   /** Whether reads may still show something that a command of this cluster time would expire. */
   hasOverdueAt(time: number): boolean;
+  /** Gets the cluster time at each tick, since the log of an idle follower does not show it. */
+  timeReached(time: number): void;
 }
 
 /** The time in which no other node can be elected, in one term that this node leads. */

@@ -75,6 +75,8 @@ export class SessionLeases {
   readonly #queue = new Heap<Lease>((a, b) => a.queuedAt < b.queuedAt);
   /** The latest cluster time, in ms, that the node has passed to a method of this class. */
   #now = 0;
+  /** See `Leases.reached`. */
+  reached = 0;
   /** Cluster time of the last proposed tick; -Infinity when there was none since the election. */
   #tickAt = -Infinity;
 

@@ -19,6 +19,8 @@ const ENTRY_BYTES = 64;
 export interface Leases {
   /** The latest known cluster time in ms; never in the future. */
   readonly now: number;
+  /** The same as the node of a service counts it, also while it follows. */
+  readonly reached?: number;
   /** Ms until the session ends unless it is renewed; undefined when this node does not know. */
   remainingMs(session: SessionId): number | undefined;
 }

@@ -85,6 +85,7 @@ export function datedState(registry: RegistryStateMachine): DatedState {
     timeAt: (date, note) =>
       note === undefined ? registry.dates.timeAt(date) : Math.floor(date) - originIn(note),
     hasOverdueAt: (time) => registry.hasOverdueAt(time),
+    timeReached: (time) => registry.timeReached(time),
   };
 }
 

@@ -43,7 +43,7 @@ function unusualValues(log: Recorder): void {
   log.note(DATE);
   log.send(activate());
   const uses: Step[] = [['map.set', 'k'], ['sorted.set', 'k'], ['assign'], ['return']];
-  uses.push(['context.effect'], ['context.emit'], ['context.after', 1e6]);
+  uses.push(['context.effect'], ['context.emit'], ['context.after', 1e6], ['keys.put', 'm/k']);
   for (const name of UNUSUAL_NAMES) {
     log.withoutCheckpoints(() => log.each(uses.map((use) => call(['unusual', name, ...use]))));
   }
