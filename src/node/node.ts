@@ -173,6 +173,11 @@ class HoldfastNode implements RaftNode {
     if (rejection.type === 'error') this.#lifecycle.instruments.rejected.add(rejection.error.code);
   }
 
+  get mayRaiseLevel(): boolean {
+    const isService = this.#options.downtime !== undefined;
+    return isService && this.#lifecycle.engine?.level.isUnopposed === true;
+  }
+
   async changeMembership(change: MembershipChange, options?: CallOptions): Promise<void> {
     if (change.type === 'raiseLevel') this.#lifecycle.engine?.level.checkReleases();
     await this.#ask('membership', encodeChange(change), options);

@@ -42,6 +42,7 @@ const NEGOTIATION: Readonly<Record<string, number>> = {
   // A command names the level that it needs.
   'src/client/link/errors.ts': 1,
   'src/client/link/write-batcher.ts': 1,
+  'src/server/requests/proposals.ts': 1,
 };
 
 const files = sourceFiles().filter(

@@ -85,6 +85,12 @@ export class ClusterLevel {
     return this.#spares?.().some(({ identity }) => identity === undefined) === true;
   }
 
+  /** Whether this node leads, and no member holds the level or lacks the newest one. */
+  get isUnopposed(): boolean {
+    const members = this.members();
+    return this.leads && (this.#blocker(members) ?? holder(members)) === undefined;
+  }
+
   status(): LevelStatus {
     const members = this.members();
     const level = levelOf(this.#raft.membership);

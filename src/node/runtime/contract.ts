@@ -465,6 +465,8 @@ export interface RaftNode {
    * Absent: not known.
    */
   readonly level?: number | undefined;
+  /** Whether this node leads a service whose level waits at most for `levelDelayMs`. */
+  readonly mayRaiseLevel?: boolean;
   /**
    * The highest index that this node may have applied before its restart. `Infinity` while the node
    * starts, and on an empty store until the leader has replicated the data to it. Absent: 0.

@@ -1,4 +1,4 @@
-/** A service changes its store after the upgrade, and is rolled back. */
+/** Short programs change their store or use a new call after the upgrade, and are rolled back. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -13,17 +13,21 @@ import { runSteps, type NamedStep } from '../named-steps.ts';
 const INSTANCE = "new FileLogStore({ path: 'own' })";
 const INSIDE = "new FileLogStore({ path: 'inside/holdfast-log' })";
 
-/** Resolves to the next count of a service, or to the code of its failed start. */
-async function count(build: Build, cwd: string, data: string, store: string): Promise<string> {
+const COUNT = "registry.increment('a', 1, { timeout: '1m' })";
+const EXPIRE = "Promise.all(['a', 'b', 'a'].map((key) => registry.expire(key, '1h')))";
+
+/** Resolves to the result of a service's call, or to the code of its failure. */
+async function run(build: Build, cwd: string, options: string, call: string): Promise<string> {
   const entry = pathToFileURL(join(build.directory, 'dist/src/index.js')).href;
   const program = `import { FileLogStore, Holdfast } from '${entry}';
-    const node = Holdfast.service('shop', { data: '${data}', store: ${store}, holdLevel: true });
-    const counting = node.start().then(() => node.registry.increment('a', 1, { timeout: '1m' }));
-    console.log(String(await counting.catch(({ code }) => code)));
+    const node = Holdfast.service('shop', { ${options} });
+    const { registry } = node;
+    const result = node.start().then(() => ${call});
+    console.log(String(await result.catch(({ code }) => code)));
     await node.stop();`;
   const args = ['--input-type=module', '-e', program];
-  const options = { cwd, env: { PATH: process.env['PATH'] }, timeout: 120_000 };
-  return (await promisify(execFile)(process.execPath, args, options)).stdout.trim();
+  const settings = { cwd, env: { PATH: process.env['PATH'] }, timeout: 120_000 };
+  return (await promisify(execFile)(process.execPath, args, settings)).stdout.trim();
 }
 
 export async function swapStores(
@@ -32,7 +36,17 @@ export async function swapStores(
 ): Promise<void> {
   const step = (build: Build, data: string, store: string, expected: string): NamedStep => [
     `${build.name} with the store ${store} gives ${expected}`,
-    async () => assert.equal(await count(build, directory, data, store), expected),
+    async () => {
+      const options = `data: '${data}', store: ${store}, holdLevel: true`;
+      assert.equal(await run(build, directory, options, COUNT), expected);
+    },
+  ];
+  const expire = (holdLevel: boolean, expected: string): NamedStep => [
+    `the first expire with holdLevel ${holdLevel} gives ${expected}`,
+    async () => {
+      const options = `data: 'plain', holdLevel: ${holdLevel}`;
+      assert.equal(await run(to, directory, options, EXPIRE), expected);
+    },
   ];
   const steps = [
     step(from, 'plain', 'undefined', '1'),
@@ -40,6 +54,8 @@ export async function swapStores(
     step(from, 'plain', 'undefined', 'data-directory'),
     step(to, 'plain', "'file'", '3'),
     step(from, 'plain', 'undefined', '4'),
+    expire(true, 'invalid-command'),
+    expire(false, 'true,false,true'),
 
     step(from, 'apart', INSTANCE, '1'),
     step(to, 'apart', "'level'", 'configuration-mismatch'),
