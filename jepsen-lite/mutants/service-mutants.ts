@@ -193,8 +193,8 @@ export const serviceMutants: readonly Mutant[] = [
     breaks: "a put without a TTL keeps the key's previous TTL",
     foundBy: 'watch',
     file: 'src/registry/commands/keys.js',
-    text: 'expiresAt: ttlMs === 0 ? undefined : store.time + ttlMs,',
-    replacement: 'expiresAt: ttlMs === 0 ? store.find(key)?.live?.expiresAt : store.time + ttlMs,',
+    text: 'ttlMs === 0 ? undefined :',
+    replacement: 'ttlMs === 0 ? store.find(key)?.live?.expiresAt :',
     workload: 'watch',
   },
   {

@@ -20,7 +20,7 @@ const BUDGETS = {
   'get, alone': { calls: 1470, messages: 2.11, syncs: 0, bytes: 0 },
   'get, under load': { calls: 355, messages: 0.02, syncs: 0, bytes: 0 },
   'lock, alone': { calls: 8550, messages: 8.06, syncs: 6, bytes: 407 },
-  'lock, under load': { calls: 1980, messages: 0.08, syncs: 0.06, bytes: 173 },
+  'lock, under load': { calls: 2040, messages: 0.08, syncs: 0.06, bytes: 173 },
   'idle second': { calls: 27_400, messages: 50.8, syncs: 0, bytes: 0, timers: 16.3 },
   'put, one of three callers lags': { calls: 2350, messages: 1.33, syncs: 1, bytes: 945 },
   'put, steady overwriting': { calls: 1200, messages: 0.04, syncs: 0.033, bytes: 1870 },

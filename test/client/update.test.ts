@@ -63,6 +63,7 @@ test('[API-1004] a sliding TTL is no conflict, unlike a new value', async () => 
 test('[API-1004] a function sees a delete that came between, and can leave it so', async () => {
   const { registry, run } = raisedHarness();
   await run(registry.put('login', 'ada'));
+  assert.equal((await run(registry.update('login', (record) => record)))?.version, 1);
   const updated = registry.update('login', async (record) => {
     await registry.delete('login');
     return record && 'changed';

@@ -119,7 +119,7 @@ export class Updates {
         const conditions = unchanged(update.key, record);
         update.waitsFor = 'change';
         const value = await update.end.race(Promise.resolve(record).then(update.change));
-        if (value === undefined) return record;
+        if (value === undefined || value === record) return record;
         update.waitsFor = 'backoff';
         const { succeeded, results } = await this.#swap(update, record, conditions, value);
         [record] = results;
