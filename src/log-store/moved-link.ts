@@ -18,7 +18,8 @@ export function leaveMovedLink(path: string): void {
 
 export function isMovedLink(path: string): boolean {
   try {
-    return readlinkSync(path) === TARGET;
+    // A copy of the directory may have made the target absolute.
+    return readlinkSync(path).endsWith(TARGET);
   } catch {
     return false;
   }
