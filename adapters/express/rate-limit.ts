@@ -115,35 +115,33 @@ class SharedCounters implements RateLimitStore {
 
   async #incrementBy(key: string, by: number): Promise<Hits> {
     if (this.#local.get(key) !== undefined) return this.#incrementLocal(key, by);
+    const [record] = await Promise.all([this.#registry.get(key), this.#count.refresh()]);
     try {
-      const [record] = await Promise.all([this.#registry.get(key), this.#count.refresh()]);
       if (record !== undefined) return await this.#incrementShared(key, by);
       if (this.#count.value >= this.#maxKeys) return this.#incrementLocal(key, by);
       return await this.#count.add(1, this.#incrementShared(key, by));
     } catch (error) {
       // With `passOnStoreError`, an error at a quota would let every request pass.
       if (!(error instanceof HoldfastError && error.code === 'state-full')) throw error;
-      return this.#incrementLocal(key, by);
+      return this.#incrementLocal(key, Number(record?.text() ?? 0) + by, record?.ttlMs);
     }
   }
 
   async #incrementShared(key: string, by: number): Promise<Hits> {
     const { results } = await this.#registry
       .txn()
-      .if(compare.exists(key))
-      .then(op.increment(key, by))
-      .else(op.put(key, String(by), { ttl: `${this.#windowMs}ms` }))
+      .then(op.increment(key, by, { ttl: `${this.#windowMs}ms` }))
       .commit();
-    return hitsOf(results[0]);
+    return hitsOf(results[0]!);
   }
 
-  #incrementLocal(key: string, by: number): Hits {
+  #incrementLocal(key: string, by: number, windowMs = this.#windowMs): Hits {
     warnOnce(
       'HOLDFAST_RATE_LIMIT_FULL',
       `${this.prefix} has no room for more callers, so each process counts them by itself: ` +
         `if this is normal traffic, raise maxKeys (${this.#maxKeys}) and check holdfast status`,
     );
-    const { hits, resetAt } = this.#local.increment(key, by, this.#windowMs);
+    const { hits, resetAt } = this.#local.increment(key, by, windowMs);
     return { totalHits: hits, resetTime: new Date(resetAt) };
   }
 

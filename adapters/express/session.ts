@@ -14,8 +14,8 @@ export interface SessionStoreOptions {
    * may have 512 KiB. Requests in flight in other processes may exceed the bound.
    *
    * From 75% on, an empty session is not stored. At 100%, a new session replaces the oldest ones
-   * whose cookies never came back. If there is none, saving it fails with `state-full`. Existing
-   * sessions can grow up to 125%.
+   * whose cookies never came back. If those have less than a quarter of the keys, it replaces the
+   * least recently used ones instead. Existing sessions can grow up to 125%.
    */
   readonly maxKeys?: number;
 }
@@ -84,7 +84,8 @@ function storeOver(Base: new () => BaseStore, sessions: StoredSessions): BaseSto
     const fields: Fields = JSON.parse(JSON.stringify(data));
     const origin = origins.get(data);
     if (origin?.id === id) {
-      await sessions.change(id, origin.createRevision, changedFields(origin.fields, fields), ttlMs);
+      const apply = (stored: Fields): Fields => merged(stored, origin.fields, fields);
+      await sessions.change(id, origin.createRevision, apply, ttlMs);
       origins.set(data, { ...origin, fields });
       return;
     }
@@ -132,12 +133,14 @@ function storeOver(Base: new () => BaseStore, sessions: StoredSessions): BaseSto
   return new HoldfastStore();
 }
 
-/** Returns the fields that differ, with undefined for a removed one. */
-function changedFields(before: Fields, after: Fields): Fields {
+/** Applies a request's changes, except to a field that another has cleared, as a logout may. */
+function merged(stored: Fields, before: Fields, after: Fields): Fields {
+  const isCleared = (name: string): boolean =>
+    (stored[name] ?? null) === null && (before[name] ?? null) !== null;
   const changed = Object.keys({ ...before, ...after }).filter(
-    (name) => !isDeepStrictEqual(before[name], after[name]),
+    (name) => !isDeepStrictEqual(before[name], after[name]) && !isCleared(name),
   );
-  return Object.fromEntries(changed.map((name) => [name, after[name]]));
+  return { ...stored, ...Object.fromEntries(changed.map((name) => [name, after[name]])) };
 }
 
 function report(result: Promise<unknown>, done: Callback = () => undefined): void {

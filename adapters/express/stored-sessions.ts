@@ -15,7 +15,7 @@ import {
 import { warnOnce } from '../../src/system/index.ts';
 import { keyPart } from './arguments.ts';
 import { KeyCount } from './key-count.ts';
-import { FIRST_PART, UnusedSessions } from './unused-sessions.ts';
+import { FIRST_PART, OldestSessions } from './oldest-sessions.ts';
 
 /** A session as JSON has it. */
 export type Fields = Record<string, unknown>;
@@ -41,14 +41,14 @@ export class StoredSessions {
   readonly #prefix: string;
   readonly #maxKeys: number;
   readonly #count: KeyCount;
-  readonly #unused: UnusedSessions;
+  readonly #oldest: OldestSessions;
 
   constructor(registry: Registry, prefix: string, maxKeys: number) {
     this.#registry = registry;
     this.#prefix = prefix;
     this.#maxKeys = maxKeys;
     this.#count = new KeyCount(registry, prefix);
-    this.#unused = new UnusedSessions(registry, prefix, maxKeys);
+    this.#oldest = new OldestSessions(registry, prefix, maxKeys);
   }
 
   /** Returns a session, with the record of its first part. */
@@ -67,22 +67,27 @@ export class StoredSessions {
     const parts = partsOf(data);
     await this.#count.refresh();
     if (this.#count.value >= WARNING_SHARE * this.#maxKeys) {
-      warnOnce('HOLDFAST_SESSIONS_FULL', `the session store is nearly full: ${this.#advice()}`);
+      warnOnce('HOLDFAST_SESSIONS_FULL', `old sessions will soon end early: ${this.#advice()}`);
       if (Object.keys(data).every((name) => name === 'cookie')) return undefined;
     }
-    while (this.#count.value + parts.length > this.#maxKeys && (await this.#unused.endOldest())) {
+    while (this.#count.value + parts.length > this.#maxKeys && (await this.#oldest.endSome())) {
       await this.#count.refresh();
     }
     this.#checkRoom(parts.length, 1);
     return this.#count.add(parts.length, this.#write(id, parts, ttlMs));
   }
 
-  /** Sets fields of the session that was created at this revision, unless it has ended. */
-  async change(id: string, createRevision: number, fields: Fields, ttlMs: number): Promise<void> {
+  /** Changes the session that was created at this revision, unless it has ended. */
+  async change(
+    id: string,
+    createRevision: number,
+    apply: (stored: Fields) => Fields,
+    ttlMs: number,
+  ): Promise<void> {
     for (;;) {
       const stored = await this.read(id);
       if (stored?.first.createRevision !== createRevision) return;
-      const parts = partsOf({ ...stored.data, ...fields });
+      const parts = partsOf(apply(stored.data));
       const growth = Math.max(parts.length - stored.partCount, 0);
       if (growth > 0) {
         await this.#count.refresh();
@@ -98,7 +103,7 @@ export class StoredSessions {
     const stored = await this.read(id);
     if (stored === undefined) return;
     const { first, data } = stored;
-    // The first touch always writes: see `UnusedSessions`.
+    // The first touch always writes: see `OldestSessions`.
     if (first.version > 1 && (first.ttlMs ?? 0) >= FRESH_SHARE * ttlMs) return;
     await this.#write(id, partsOf(data), ttlMs, isUnchanged(stored));
   }

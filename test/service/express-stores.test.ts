@@ -80,6 +80,14 @@ test('[FRAMEWORK-8] beyond maxKeys or a quota, callers are counted in the proces
   }
 });
 
+test('[FRAMEWORK-8] a counter that can no longer be written goes on from its count', async () => {
+  await using node = testService();
+  const store = rateLimitStore(node.registry, 'login');
+  await Promise.all(times(9, () => store.increment('ada')));
+  await node.registry.access.setQuota('rate-limits/', { bytes: 1 });
+  for (const hits of [10, 11]) assert.equal((await store.increment('ada')).totalHits, hits);
+});
+
 test('[FRAMEWORK-8] a flood frees no busy caller, and local counters stay bounded', (t) => {
   const counters = new LocalCounters();
   const flood = (name: string) => times(25_000, (at) => counters.increment(name + at, 1, 60_000));
@@ -131,7 +139,7 @@ test('[FRAMEWORK-9] a save writes only what its request has changed', async () =
   const loaded = (await Promise.all(stores.map((store) => store.get('a')))) as Data[];
   delete loaded[0]!['user'];
   (loaded[1]!['cart'] as string[]).push('tea');
-  loaded[2]!['theme'] = 'dark';
+  Object.assign(loaded[2]!, { theme: 'dark', user: 'ada, with a new token' });
   await Promise.all(stores.map((store, at) => store.set('a', loaded[at]!)));
   assert.deepEqual(await stores[0]!.get('a'), { cookie, cart: ['tea'], theme: 'dark' });
 });
@@ -151,7 +159,7 @@ test('[FRAMEWORK-10] a flood displaces its own oldest sessions, and no login', a
   assert.equal(await node.registry.count(), 19);
 });
 
-test('[FRAMEWORK-10] a store that is full of used sessions keeps them', async () => {
+test('[FRAMEWORK-10] a store that is full of used sessions ends the idlest', async () => {
   await using node = testService();
   const sessions = sessionsOf(node.registry, 20);
   const ada = login();
@@ -160,11 +168,14 @@ test('[FRAMEWORK-10] a store that is full of used sessions keeps them', async ()
   await Promise.allSettled(times(50, (at) => sessions.set(`flood${at}`, login())));
   await Promise.all(times(50, (at) => sessions.touch(`flood${at}`, login())));
   assert.equal(await sessions.length(), 20);
-  await assert.rejects(sessions.set('bob', login()), { code: 'state-full', message: /maxKeys/ });
+  await sessions.set('ada', ada);
+  for (const id of ['bob', 'anonymous']) await sessions.set(id, login());
+  for (const id of ['ada', 'bob']) assert.deepEqual(await sessions.get(id), login());
+  assert.equal(await sessions.length(), 20);
   await sessions.set('empty', { cookie });
   const resize = (bytes: number) =>
     sessions.set('ada', Object.assign(ada, login('x'.repeat(bytes))));
-  await assert.rejects(resize(8_000), { code: 'state-full' });
+  await assert.rejects(resize(8_000), { code: 'state-full', message: /maxKeys/ });
   await assert.rejects(resize(600_000), { code: 'too-large' });
   for (const bytes of [3_000, 3]) {
     await resize(bytes);
