@@ -33,9 +33,9 @@ export const keyMutants: readonly Mutant[] = [
     id: 'update-ttl',
     breaks: "an update removes the key's TTL",
     foundBy: 'workload',
-    file: 'src/client/transactions/operations.js',
-    text: 'before.expiresAt === undefined ?',
-    replacement: 'true ?',
+    file: 'src/client/transactions/updates.js',
+    text: 'keepsTtl ? KEEP_TTL :',
+    replacement: 'keepsTtl ? { ttlMs: 0 } :',
     workload: 'own-keys',
   },
   {

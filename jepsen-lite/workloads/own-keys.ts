@@ -56,6 +56,8 @@ class Owner {
   readonly #nextKey: () => OwnKey;
   readonly #keys: OwnKey[];
   #written = 0;
+  /** Whether the cluster has accepted `keepTtl`. Below that level, an update moves the expiry. */
+  #hasKeptTtl = false;
   /** Cluster time of the latest write. */
   #time = 0;
 
@@ -119,7 +121,8 @@ class Owner {
 
   /** An update that adds to the value must do exactly what an increment does. */
   async #update(at: number): Promise<void> {
-    const { name } = this.#keys[at]!;
+    const { name, expires } = this.#keys[at]!;
+    if (expires && !this.#hasKeptTtl) return;
     const increment = this.#newIncrement();
     const add = (record?: RegistryRecord): number => Number(record?.text() ?? 0) + increment.by;
     const done = await this.#call('update', { key: name, value: increment }, () =>
@@ -202,6 +205,7 @@ class Owner {
 
   #wrote(at: number, record: RegistryRecord, change: Change): void {
     this.#keys[at]!.wrote(record, change);
+    this.#hasKeptTtl ||= change.type === 'put' && change.keepTtl === true;
     this.#time = Math.max(this.#time, record.time);
   }
 

@@ -143,7 +143,7 @@ export class RegistryClient implements Registry {
   }
 
   expire(key: Key, ttl: Duration, options: WriteOptions = {}): Promise<boolean> {
-    return expire(this.#commit, key, ttl, options);
+    return expire(this.#commit, this.#calls.link.level ?? 0, key, ttl, options);
   }
 
   persist(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {

@@ -99,19 +99,31 @@ test('[API-1006] a node of an older release rejects only the write that is too n
   const [first, expired, kept, second] = await run(
     Promise.all([
       registry.increment('k'),
-      failure(registry.expire('k', '1s')),
+      failure(registry.txn().then(op.expire('k', '1s')).commit()),
       failure(registry.put('k', '9', { keepTtl: true })),
       registry.increment('k'),
     ]),
   );
   assert.deepEqual([first, second], [1, 2]);
-  for (const error of [expired, kept, await run(failure(registry.update('k', () => 1)))]) {
+  for (const error of [expired, kept]) {
     assert.match(error.message, /needs cluster level 7, but it is at 6.*0\.7\.0/);
     assert.equal(error.outcome, 'not-applied');
   }
-  for (const version of [1, 2]) {
-    assert.equal((await run(registry.update('lasting', () => 1))).version, version);
-  }
+});
+
+test('[API-1006] expire and update need no new level', async () => {
+  const { registry, run, time } = raisedHarness({}, 6);
+  const { session } = await run(registry.put('k', 'a', { ephemeral: true }));
+  assert.equal(await run(registry.expire('absent', '1m')), false);
+  assert.equal(await run(registry.expire('k', '1m')), true);
+  const updated = await run(
+    registry.update('k', async (record) => {
+      await new Promise<void>((resolve) => time.setTimer(2000, resolve));
+      return `${record!.text()}b`;
+    }),
+  );
+  assert.deepEqual([updated.text(), updated.session], ['ab', session]);
+  assert.ok(Math.abs(updated.ttlMs! - 58_000) < 50);
 });
 
 test('[API-1007] no builder of operations drops an argument in silence', async () => {

@@ -56,16 +56,20 @@ export async function checkWaiting(nodes: Nodes, build: Build, olderId: string):
   throw new Error(`level ${level} of ${newestLevel} waits for ${waitsFor}, and ${older}`);
 }
 
-/** Below its level `expire` fails clearly, and the writes of the same tick succeed. */
+/** Below its level `keepTtl` fails clearly, and the writes of the same tick succeed. */
 async function checkTtls(registry: Registry, level: number): Promise<void> {
   const key = 'ttls/tries';
   await registry.increment(key, 1, { ttl: '1h' });
-  const [, expired] = await Promise.all([
+  const [, kept] = await Promise.all([
     registry.increment(key),
-    registry.expire(key, '2h').catch((error: Error) => error.message),
+    registry.put(key, '2', { keepTtl: true }).then(
+      () => 'kept',
+      (error: Error) => error.message,
+    ),
     registry.increment(key),
   ]);
-  assert.match(`${expired}`, supports(level, 'expire') ? /^true$/ : /level 7/);
+  assert.match(kept, supports(level, 'keepTtl') ? /^kept$/ : /level 7/);
+  if (supports(level, 'leases')) assert.ok(await registry.expire(key, '2h'));
   const record = await registry.delete(key);
   assert.ok(record?.text() === '3' && record.expiresAt !== undefined);
 }

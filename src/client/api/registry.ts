@@ -91,7 +91,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   /**
    * Gives a key a new TTL, counted from this write, without transferring its value. Resolves to
    * false, and creates nothing, when there is no such key. Rejects with `locked` while another
-   * session holds the lock with the key's name. Requires cluster level 7.
+   * session holds the lock with the key's name.
    * @example
    * const isLoggedIn = await registry.expire('logins/7', '30m');
    */
@@ -166,7 +166,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * returns undefined, nothing is written, and the call resolves to what it read.
    *
    * A client's updates of one key run in turn. The call rejects with the error of `change`, or with
-   * `timeout` at its deadline. A key with a TTL requires cluster level 7.
+   * `timeout` at its deadline.
    *
    * @example
    * await registry.update('notes/7', (record) => `${record?.text() ?? ''}one more line\n`);

@@ -2,6 +2,7 @@ import { knownOptions } from '../values/option-names.ts';
 import { bugError, HoldfastError, prefixEnd } from '../../base/index.ts';
 import {
   leaseWith,
+  type KeyTtl,
   type KeyView,
   type LeaseId,
   type MachineCommand,
@@ -99,19 +100,28 @@ function ownerOf({ owner, ephemeral }: OperationPutOptions): LeaseId | undefined
   throw new HoldfastError('invalid-argument', rule);
 }
 
-/** Builds a put that keeps the TTL and the session of a key, which must still be as it was read. */
+/** Builds a put that keeps the session of a key, which must still be as it was read. */
 export function replaceOperation(
   before: RegistryRecord,
   value: Value | object,
+  ttl: KeyTtl,
 ): Operation<RegistryRecord> {
-  // Only what the key has is asked for, so that other keys can be replaced at every level.
-  const kept = before.expiresAt === undefined ? undefined : ({ keepTtl: true } as const);
-  const put = { key: encodeKey(before.keyBytes), value: encodeValue(value), ttlMs: 0, ...kept };
+  const put = { key: encodeKey(before.keyBytes), value: encodeValue(value), ...ttl };
   return operation(
     before.session === undefined
       ? { type: 'put', ...put, ephemeral: false }
       : { type: 'leasePut', ...put, lease: undefined, isSession: true },
     readPut,
+  );
+}
+
+/** Builds an `expire` for a cluster that lacks that operation. Its result has the value. */
+export function expireByPut(key: Key, ttl: Duration): Operation<boolean> {
+  const kept = { value: undefined, lease: undefined, isSession: true };
+  const put = { type: 'leasePut', key: encodeKey(key), ttlMs: readTtl(ttl), ...kept } as const;
+  return operation(
+    { type: 'txn', compares: [compare.exists(key).encoded], success: [put], failure: [] },
+    (result) => resultAs(result, 'txn').succeeded,
   );
 }
 
@@ -181,7 +191,7 @@ export const op = {
     knownOptions('op.increment', options);
     return incrementOperation(key, by, options.ttl);
   },
-  /** Gives a key a new TTL. The result is false if there is no such key. */
+  /** Gives a key a new TTL. The result is false if there is no such key. Requires level 7. */
   expire: (key: Key, ttl: Duration): Operation<boolean> =>
     operation(
       { type: 'expire', key: encodeKey(key), ttlMs: readTtl(ttl) },

@@ -1,9 +1,9 @@
 /** Common transactions, each as one function. */
-import { HoldfastError, isBytes } from '../../base/index.ts';
+import { HoldfastError, isBytes, supports } from '../../base/index.ts';
 import type { TxnCommand } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { compare } from './compares.ts';
-import { incrementOperation, op, putOperation } from './operations.ts';
+import { expireByPut, incrementOperation, op, putOperation } from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
 import type { Duration, Key, Value } from '../api/common.ts';
 import type { IncrementOptions, WriteOptions } from '../api/keys.ts';
@@ -57,14 +57,17 @@ export async function increment(
   return Number(record.text());
 }
 
+/** Needs no new level, so that a release that begins to call it can be rolled back. */
 export async function expire(
   commit: Commit,
+  level: number,
   key: Key,
   ttl: Duration,
   options: WriteOptions,
 ): Promise<boolean> {
   knownOptions('write', options);
-  return await commitOne(commit, op.expire(key, ttl), options);
+  const build = supports(level, 'expire') ? op.expire : expireByPut;
+  return await commitOne(commit, build(key, ttl), options);
 }
 
 export async function deletePrefix(

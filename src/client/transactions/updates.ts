@@ -1,6 +1,6 @@
 /** `Registry.update`: a loop of swaps, with one queue for each key. */
-import { HoldfastError, jitteredBackoffMs, KIB, type Backoff } from '../../base/index.ts';
-import type { ByteString } from '../../registry/schema/index.ts';
+import { HoldfastError, jitteredBackoffMs, KIB, supports, type Backoff } from '../../base/index.ts';
+import type { ByteString, KeyTtl } from '../../registry/schema/index.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
 import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
 import type { Comparison } from '../api/transactions.ts';
@@ -19,6 +19,7 @@ type Found = RegistryRecord | undefined;
 type Next = Value | object | undefined;
 export type Change = (record: Found) => Next | Promise<Next>;
 
+const KEEP_TTL: KeyTtl = { ttlMs: 0, keepTtl: true };
 const BACKOFF: Backoff = { firstMs: 4, maxMs: 250 };
 /**
  * A failed swap returns the new record, so a second one follows without a pause or a read. It thus
@@ -114,35 +115,35 @@ export class Updates {
     for (let failures = 0; ; failures++) {
       let record = await getKey(this.#calls, update.key, this.#callOptions(update));
       for (let swaps = 0; swaps < SWAPS_PER_READ; swaps++) {
-        update.end.throwIfEnded();
-        // These copy the value, which the function may alter.
-        const conditions = unchanged(update.key, record);
-        update.waitsFor = 'change';
-        const value = await update.end.race(Promise.resolve(record).then(update.change));
-        if (value === undefined || value === record) return record;
-        update.waitsFor = 'backoff';
-        const { succeeded, results } = await this.#swap(update, record, conditions, value);
-        [record] = results;
-        if (succeeded) return record;
+        const attempt = await this.#attempt(update, record);
+        if (attempt.isFinal) return attempt.record;
+        ({ record } = attempt);
       }
       const delayMs = jitteredBackoffMs(BACKOFF, failures, environment.random());
       await pause(delayMs, environment, update.end.signal);
     }
   }
 
-  #swap(
-    update: Update,
-    before: Found,
-    conditions: readonly Comparison[],
-    value: Value | object,
-  ): Promise<{ readonly succeeded: boolean; readonly results: readonly [Found] }> {
-    const { key, options } = update;
+  async #attempt(update: Update, before: Found): Promise<{ isFinal: boolean; record: Found }> {
+    const { key, options, end } = update;
+    const { link, environment } = this.#calls;
+    const keepsTtl = before?.expiresAt !== undefined && supports(link.level ?? 0, 'keepTtl');
+    // These copy the value, which the function may alter.
+    const conditions = keepsTtl ? sameContent(key, before) : sameRevision(key, before);
+    const readAtMs = environment.now();
+    end.throwIfEnded();
+    update.waitsFor = 'change';
+    const value = await end.race(Promise.resolve(before).then(update.change));
+    if (value === undefined || value === before) return { isFinal: true, record: before };
+    update.waitsFor = 'backoff';
+    const ttl = keepsTtl ? KEEP_TTL : ttlLeft(before, environment.now() - readAtMs);
     const { session } = options;
-    return transaction(this.#commit)
+    const { succeeded, results } = await transaction(this.#commit)
       .if(...conditions)
-      .then(before ? replaceOperation(before, value) : putOperation(key, value, options))
+      .then(before ? replaceOperation(before, value, ttl) : putOperation(key, value, options))
       .else(rereadOperation(key))
       .commit({ ...this.#callOptions(update), ...(session !== undefined && { session }) });
+    return { isFinal: succeeded, record: results[0] };
   }
 
   /** Returns the options for an update's next request. Throws if the update has ended. */
@@ -153,11 +154,19 @@ export class Updates {
   }
 }
 
-/** A key with a TTL is compared by its content, or frequent calls of `expire` would starve it. */
-function unchanged(key: Key, before: Found): readonly Comparison[] {
-  if (before?.expiresAt === undefined || before.value.length > MAX_COMPARED_BYTES) {
-    return [compare.modRevision(key).equals(before?.modRevision ?? 0)];
-  }
+/** Stands in for `keepTtl` below its level. The key then expires later by about a round trip. */
+function ttlLeft(before: Found, passedMs: number): KeyTtl {
+  const ttlMs = before?.ttlMs;
+  return { ttlMs: ttlMs === undefined ? 0 : Math.max(1, Math.floor(ttlMs - passedMs)) };
+}
+
+function sameRevision(key: Key, before: Found): readonly Comparison[] {
+  return [compare.modRevision(key).equals(before?.modRevision ?? 0)];
+}
+
+/** For a key with a TTL, whose updates would otherwise starve beside frequent calls of `expire`. */
+function sameContent(key: Key, before: RegistryRecord): readonly Comparison[] {
+  if (before.value.length > MAX_COMPARED_BYTES) return sameRevision(key, before);
   return [
     compare.createRevision(key).equals(before.createRevision),
     compare.session(key).equals(before.session ?? 0),

@@ -14,6 +14,7 @@ const INSTANCE = "new FileLogStore({ path: 'own' })";
 const INSIDE = "new FileLogStore({ path: 'inside/holdfast-log' })";
 
 const COUNT = "registry.increment('a', 1, { timeout: '1m' })";
+const KEEP_TTL = "registry.put('a', 9, { keepTtl: true }).then((record) => record.ttlMs > 0)";
 const EXPIRE = "Promise.all(['a', 'b', 'a'].map((key) => registry.expire(key, '1h')))";
 
 /** Resolves to the result of a service's call, or to the code of its failure. */
@@ -41,11 +42,11 @@ export async function swapStores(
       assert.equal(await run(build, directory, options, COUNT), expected);
     },
   ];
-  const expire = (holdLevel: boolean, expected: string): NamedStep => [
-    `the first expire with holdLevel ${holdLevel} gives ${expected}`,
+  const use = (call: string, holdLevel: boolean, expected: string): NamedStep => [
+    `a new call with holdLevel ${holdLevel} gives ${expected}`,
     async () => {
       const options = `data: 'plain', holdLevel: ${holdLevel}`;
-      assert.equal(await run(to, directory, options, EXPIRE), expected);
+      assert.equal(await run(to, directory, options, call), expected);
     },
   ];
   const steps = [
@@ -54,8 +55,10 @@ export async function swapStores(
     step(from, 'plain', 'undefined', 'data-directory'),
     step(to, 'plain', "'file'", '3'),
     step(from, 'plain', 'undefined', '4'),
-    expire(true, 'invalid-command'),
-    expire(false, 'true,false,true'),
+    use(EXPIRE, false, 'true,false,true'),
+    use(KEEP_TTL, true, 'invalid-command'),
+    step(from, 'plain', 'undefined', '5'),
+    use(KEEP_TTL, false, 'true'),
 
     step(from, 'apart', INSTANCE, '1'),
     step(to, 'apart', "'level'", 'configuration-mismatch'),
