@@ -78,6 +78,8 @@ async function increment(context: WorkloadContext, key: string): Promise<void> {
 }
 
 async function update(context: WorkloadContext, key: string): Promise<void> {
+  // The tests of upgrades also run this workload with the clients of earlier releases.
+  if (!('update' in context.registry)) return await increment(context, key);
   await context.invoke(
     'increment',
     { key, value: 1 },
