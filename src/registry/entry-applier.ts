@@ -1,5 +1,5 @@
 /** Applies log entries to a state: one command, or each command of a batch. */
-import { supports } from '../base/index.ts';
+import { KIB, supports } from '../base/index.ts';
 import type { CommandOf } from './execution-context.ts';
 import { checkBatchLogin } from './login-checks.ts';
 import { beginCommand, notApplied } from './apply.ts';
@@ -102,15 +102,17 @@ export class EntryApplier {
     this.#before = { revision: this.revision, counts: this.counts };
     const state = this.#state;
     let part = 0;
-    let isOfMachine = false;
+    let isCostly = false;
     const apply = (command: Uint8Array, hasCapacity: boolean): Uint8Array | Steps<Uint8Array> => {
       const skipped = skipIfNamed(state, context, ++part, command, login);
       const read = skipped ?? parsePart(state, command, login);
       // Pause the batch after a machine command: even a short one may parse a maximum-size value.
-      isOfMachine = 'command' in read && read.command?.type === 'machine';
+      // A long transaction may have a thousand operations.
+      const type = 'command' in read ? read.command?.type : undefined;
+      isCostly = type === 'machine' || (type === 'txn' && command.length > KIB);
       return this.#applyOne(read, context, isNeeded, hasCapacity);
     };
-    const results = yield* applyEach(commands, apply, () => isOfMachine);
+    const results = yield* applyEach(commands, apply, () => isCostly);
     return isNeeded ? this.#pool.encode(writeResults, results) : NO_RESULT;
   }
 
