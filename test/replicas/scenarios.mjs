@@ -162,36 +162,42 @@ async function killOneOfTwo(scenario, isLong) {
   return check();
 }
 
+/** More clusters, or clusters that start together, overload two cores until elections fail. */
+const LANES = 5;
+const LANE_DELAY_MS = 4_000;
+
 /**
- * Runs the scenarios side by side, in two groups, and returns whether all have passed.
+ * Runs the scenarios side by side, and returns whether all have passed.
  * `word` selects them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
  * the log of each that fails.
  */
 export async function runScenarios({ isLong, isQuick, word, pm2, logs }) {
   const scenarios = {
+    'jobs: one ends its process': poisonJob,
+    'jobs through deploys and a rollback': (one) => deployJobs(one, isLong),
+    'jobs: a replica is killed during a run': killDuringJob,
+    'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
     'a deploy with open streams': (one) => deployWithStreams(one, isLong),
     'pods are deleted while they start': (one) => deleteWhileStarting(one, isLong),
     'pm2 reloads one instance': (one) => reloadUnderPm2(one, isLong, pm2, 1),
     'pm2 reloads three instances': (one) => reloadUnderPm2(one, isLong, pm2, 3),
     'pm2 reloads instances that share a store': (one) => reloadSharedStore(one, isLong, pm2),
-    'jobs through deploys and a rollback': (one) => deployJobs(one, isLong),
-    'jobs: a replica is killed during a run': killDuringJob,
-    'jobs: one ends its process': poisonJob,
-    'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
+    ...MISHAPS,
   };
   const isChosen = ([name]) => name.includes(word) && !(isQuick && name === SLOWEST_MISHAP);
-  const [first, second] = [scenarios, MISHAPS].map((group) =>
-    Object.entries(group).filter(isChosen),
-  );
-  assert.ok(first.length + second.length > 0, `no scenario has '${word}' in its name`);
-  let count = 0;
-  const results = await inPackage(async (directory) => {
-    const run = ([name, work]) => {
-      const scenario = new Scenario(join(directory, String(++count)));
-      return passes(name, scenario, work, join(logs, `scenario-${count}.log`));
+  const chosen = Object.entries(scenarios).filter(isChosen);
+  assert.ok(chosen.length > 0, `no scenario has '${word}' in its name`);
+  const waiting = chosen.entries();
+  const results = [];
+  await inPackage(async (directory) => {
+    const runLane = async (_, lane) => {
+      await sleep(lane * LANE_DELAY_MS);
+      for (const [at, [name, work]] of waiting) {
+        const scenario = new Scenario(join(directory, String(at + 1)));
+        results.push(await passes(name, scenario, work, join(logs, `scenario-${at + 1}.log`)));
+      }
     };
-    // All processes at once would overload two cores.
-    return [...(await Promise.all(first.map(run))), ...(await Promise.all(second.map(run)))];
+    await Promise.all(Array.from({ length: Math.min(LANES, chosen.length) }, runLane));
   });
   return !results.includes(false);
 }
