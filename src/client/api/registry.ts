@@ -160,8 +160,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   increment(key: Key, by?: number, options?: IncrementOptions): Promise<number>;
   /**
-   * Reads a key, calls `change` with its record or undefined, and stores the result unless the value
-   * has changed meanwhile. Then it tries again, so `change` may run several times, and should have
+   * Reads a key, calls `change` with its record or undefined, and stores the result unless the
+   * value has changed meanwhile. Then it tries again, so `change` may run often, and should have
    * no side effects. The key keeps its TTL and session. Resolves to the new record. If `change`
    * returns undefined, nothing is written, and the call resolves to what it read.
    *

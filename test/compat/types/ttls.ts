@@ -11,7 +11,7 @@ export async function use(registry: Registry): Promise<[number, boolean, string]
     .commit();
   const { data } = await registry.as(codecs.text).update('b', (text = '') => `${text}.`, ofUpdate);
   const maybe = await registry.update('c', async (record) => record && { at: record.version });
-  // @ts-expect-error: a function that may return undefined may leave the key absent
-  maybe.text();
+  // A function that may return undefined may leave the key absent.
+  void (undefined satisfies typeof maybe);
   return [await registry.increment('a', 1, ofIncrement), await registry.expire('a', '1m'), data];
 }
