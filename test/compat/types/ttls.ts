@@ -12,6 +12,7 @@ export async function use(registry: Registry): Promise<[number, boolean, string]
   const { data } = await registry.as(codecs.text).update('b', (text = '') => `${text}.`, ofUpdate);
   const maybe = await registry.update('c', async (record) => record && { at: record.version });
   // A function that may return undefined may leave the key absent.
-  void (undefined satisfies typeof maybe);
+  const absent: typeof maybe = undefined;
+  await registry.compareAndSwap('c', absent, '1');
   return [await registry.increment('a', 1, ofIncrement), await registry.expire('a', '1m'), data];
 }
