@@ -39,10 +39,19 @@ export function defaultClient({ S3Client }: Sdk): sdk.S3Client {
     region: AWS_REGION || AWS_DEFAULT_REGION || (hasEndpoint ? usual : ofProfile),
     followRegionRedirects: true,
     forcePathStyle: hasEndpoint,
-    // Other services reject Amazon's newer checksums. The signature covers each body anyway.
+    // Other services reject Amazon's newer checksums, so uploads carry `Content-MD5` instead.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
   });
+}
+
+/** Throws the error for a provider that has rejected `If-None-Match`. No retry can succeed. */
+export function lacksConditions(cause: Error): never {
+  const text =
+    'this provider has no conditional writes (If-None-Match), which keep two clusters from ' +
+    'using the same backups: choose a provider from docs/reference/backup-storage.md, or a ' +
+    `directory (${cause.name}: ${cause.message})`;
+  throw new HoldfastError('invalid-argument', text, { cause });
 }
 
 /** Throws the error, with a remedy if it has one. */

@@ -1,10 +1,11 @@
 /** Backups under a prefix of a bucket. The client retries 500 and 503 by itself, with backoff. */
+import { createHash, getFips } from 'node:crypto';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CompletedPart, S3Client } from '@aws-sdk/client-s3';
 import type { BackupStorage, StoredFile } from '../../src/backups/index.ts';
 import { HoldfastError, MIB } from '../../src/base/index.ts';
-import { defaultClient, explain, type Sdk } from './client.ts';
+import { defaultClient, explain, lacksConditions, type Sdk } from './client.ts';
 
 /** The smallest part that S3 takes. All but the last have this size, which R2 requires. */
 const PART_BYTES = 5 * MIB;
@@ -64,13 +65,14 @@ export class S3Storage implements BackupStorage {
       const begin = new sdk.CreateMultipartUploadCommand(this.#object(name));
       upload.UploadId ??= (await client.send(begin, options)).UploadId;
       const PartNumber = Parts.length + 1;
-      const part = new sdk.UploadPartCommand({ ...upload, PartNumber, Body });
+      const part = new sdk.UploadPartCommand({ ...upload, PartNumber, ...content(Body) });
       Parts.push({ PartNumber, ETag: (await client.send(part, options)).ETag });
     };
     try {
       const Body = await inParts(chunks, sendPart);
       if (Parts.length === 0) {
-        await client.send(new sdk.PutObjectCommand({ ...this.#object(name), Body }), options);
+        const put = new sdk.PutObjectCommand({ ...this.#object(name), ...content(Body) });
+        await client.send(put, options);
         return;
       }
       await sendPart(Body);
@@ -85,7 +87,7 @@ export class S3Storage implements BackupStorage {
   }
 
   async create(name: string, Body: Uint8Array, abortSignal: AbortSignal): Promise<boolean> {
-    const input = { ...this.#object(name), Body, IfNoneMatch: '*' };
+    const input = { ...this.#object(name), ...content(Body), IfNoneMatch: '*' };
     for (let attempt = 1; ; attempt++) {
       try {
         await this.#client.send(new this.#sdk.PutObjectCommand(input), { abortSignal });
@@ -93,6 +95,8 @@ export class S3Storage implements BackupStorage {
       } catch (error) {
         const status: unknown = Object(error).$metadata?.httpStatusCode;
         if (status === 412) return false;
+        if (status === 501 || (error as Error).name === 'NotImplemented')
+          lacksConditions(error as Error);
         // Some services deny a write to a missing bucket, and only a list gives that reason.
         if (status === 403) await this.list(abortSignal);
         // 409 reports a concurrent request, which may have failed too.
@@ -110,6 +114,12 @@ export class S3Storage implements BackupStorage {
   #object(name: string): { Bucket: string; Key: string } {
     return { Bucket: this.#folder.Bucket, Key: this.#folder.Prefix + name };
   }
+}
+
+/** A bucket with Object Lock rejects an upload without a checksum. FIPS mode has no MD5. */
+function content(Body: Uint8Array): { Body: Uint8Array; ContentMD5?: string } {
+  if (getFips() === 1) return { Body };
+  return { Body, ContentMD5: createHash('md5').update(Body).digest('base64') };
 }
 
 /** Sends all parts but the last, one at a time, and resolves to the last. */

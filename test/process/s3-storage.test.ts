@@ -1,6 +1,6 @@
 /** The responses of S3 that SeaweedFS, in `test:backups`, does not give on demand. */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,7 +9,7 @@ import { buffer } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { defaultClient, loadSdk } from '../../adapters/s3/client.ts';
 import { s3Storage } from '../../adapters/s3/index.ts';
-import { MIB } from '../../src/base/index.ts';
+import { HoldfastError, MIB } from '../../src/base/index.ts';
 import { useLocalS3 } from '../support/aws-variables.ts';
 
 type Reply = (response: ServerResponse) => unknown;
@@ -62,6 +62,43 @@ test('[AUTO-11] create retries 409, 500 and 503, and only 412 means that it exis
     assert.doesNotMatch(Object.keys(headers).join(), /checksum/);
   }
   assert.equal(defaultClient(await loadSdk()).config.forcePathStyle, true);
+});
+
+test('[AUTO-11] throttling is an ordinary error, and never means that a file exists', async (t) => {
+  for (const [status, name] of [
+    [429, 'TooManyRequests'],
+    [503, 'SlowDown'],
+  ] as const) {
+    const { storage } = await mock(t, failure(status, name));
+    await assert.rejects(
+      storage.create('a', Buffer.from('a'), signal),
+      (error: Error) => error.name === name && !(error instanceof HoldfastError),
+    );
+  }
+});
+
+test('[AUTO-11] a provider that rejects conditional writes fails at once', async (t) => {
+  const bare: Reply = (response) => response.writeHead(501).end();
+  for (const reply of [failure(501, 'NotImplemented'), failure(400, 'NotImplemented'), bare]) {
+    const { storage, requests } = await mock(t, reply);
+    await assert.rejects(storage.create('a', Buffer.from('a'), signal), {
+      code: 'invalid-argument',
+      message: /no conditional writes.* choose a provider/,
+    });
+    assert.equal(requests.length, 1);
+  }
+});
+
+test('[AUTO-11] each upload carries the checksum that Object Lock demands', async (t) => {
+  const completed = xml('CompleteMultipartUploadResult', '');
+  const { storage, requests } = await mock(t, ok, ok, begun, ok, ok, completed);
+  await storage.create('a', Buffer.from('a'), signal);
+  for (const bytes of [9, 6 * MIB])
+    await storage.write('b', Readable.from([randomBytes(bytes)]), signal);
+  const uploads = requests.filter(({ method }) => method === 'PUT');
+  assert.equal(uploads.length, 4);
+  for (const { headers, body } of uploads)
+    assert.equal(headers['content-md5'], createHash('md5').update(body).digest('base64'));
 });
 
 test('[AUTO-11] a list has the direct children on all pages, or fails', async (t) => {
