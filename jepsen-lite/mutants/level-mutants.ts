@@ -8,7 +8,7 @@ export const levelMutants: readonly Mutant[] = [
       'a command that requires level 2 is appended and applied before the cluster has that level',
     foundBy: 'level-command',
     file: 'src/server/requests/command-rules.js',
-    text: 'if (needed > registry.level)',
+    text: 'if (needed > registry.level && needed > reachable)',
     replacement: 'if (false)',
     also: [
       {

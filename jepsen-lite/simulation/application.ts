@@ -5,7 +5,13 @@ import { createHash } from 'node:crypto';
 import { invariant } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { JobsMachine } from '../../src/jobs/index.ts';
-import type { DatedState, LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
+import type {
+  DatedState,
+  LogNoteKeeper,
+  RaftNode,
+  ServiceUpgrades,
+  StateMachine,
+} from '../../src/node/index.ts';
 import { ETCD_VERSION, type Channel, type ChannelEvents } from '../../src/protocol/index.ts';
 import {
   decodeQueryResponse,
@@ -23,6 +29,7 @@ import {
 } from '../../src/server/lifecycle/machine-options.ts';
 import { Maintenance } from '../../src/server/lifecycle/maintenance.ts';
 import { runTreeWork } from '../../src/server/lifecycle/hash-tree-scheduler.ts';
+import { serviceUpgrades } from '../../src/server/lifecycle/service-upgrades.ts';
 import { datedState, WallClock } from '../../src/server/lifecycle/wall-clock.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 
@@ -40,6 +47,8 @@ export interface Application {
   notes?(incarnation: SimulatedProcess): LogNoteKeeper;
   /** Lets the node of a replica count its downtime. */
   readonly downtime?: DatedState;
+  /** Lets the node of a replica put upgrades off until they are used. */
+  readonly upgrades?: ServiceUpgrades;
   /** Hashes the application's state. Two hashes are equal if and only if the states are equal. */
   hash(): Promise<string>;
   /**
@@ -172,6 +181,7 @@ export function registryApplication(
     registry: registry.view,
     notes: (incarnation) => new WallClock(() => incarnation.date(), registry),
     downtime: datedState(registry),
+    upgrades: serviceUpgrades(registry, { stage: 'production', levelDelayMs: 0 }),
     hash: () => {
       const hash = createHash('sha1');
       for (const chunk of registry.snapshotChunks()) hash.update(chunk);

@@ -109,6 +109,7 @@ export class SimulatedNode {
       peers,
       ...parts.replica,
       downtime: parts.replica && application.downtime,
+      service: parts.replica && application.upgrades,
       store,
       transport: this.#transport,
       stateMachine: new ObservedMachine(application, parts.machine, newestLevel),

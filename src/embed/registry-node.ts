@@ -106,10 +106,7 @@ export interface Listeners {
   readonly http: HttpListener;
   readonly etcd: EtcdApiServer | undefined;
   readonly backups?: AutoBackups | undefined;
-  readonly hooks?: Pick<
-    ServerHooks,
-    'downtime' | 'offlineRenewals' | 'environment' | 'delaysMachines'
-  >;
+  readonly hooks?: Pick<ServerHooks, 'downtime' | 'offlineRenewals' | 'environment' | 'localStage'>;
 }
 
 /** The callbacks and metrics that a replica passes to each node that it starts. */

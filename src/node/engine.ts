@@ -6,6 +6,7 @@ import { Applier } from './apply/applier.ts';
 import { Autopilot } from './autopilot/autopilot.ts';
 import { CampaignPermit } from './calls/campaign-permit.ts';
 import { ClusterClock } from './runtime/cluster-clock.ts';
+import { FirstUse } from './members/first-use.ts';
 import { ClusterLevel } from './members/cluster-level.ts';
 import { ClusterTimeout } from './members/cluster-timeout.ts';
 import { CommitDelay } from './calls/commit-delay.ts';
@@ -148,7 +149,8 @@ export class Engine {
     this.reads = this.#part(new Reads(runtime, raft, unavailable, this.downtime));
     this.autopilot = this.#createAutopilot(stamp);
     const spares = this.autopilot?.spares.bind(this.autopilot);
-    this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew, spares });
+    const upgrades = { stamp, isNew: context.isNew, spares, service: options.service };
+    this.level = new ClusterLevel(runtime, raft, peers, upgrades);
     const hasUnsavedDrop = (): boolean => this.saver.hasUnsavedDrop;
     this.machines = this.#part(new MachineVersions(runtime, options, this.level, hasUnsavedDrop));
     this.#part(this.level);
@@ -365,11 +367,16 @@ export class Engine {
   }
 
   #createCalls(unavailable: UnavailableResult): LeaderCalls {
-    const { runtime, startTerm } = this.context;
+    const { runtime, startTerm, options } = this.context;
     const { raft, peers, proposals, capacity, leaderSide, changes, transfers } = this;
+    const firstUse = options.service && new FirstUse(options.service, this);
     // Clients' commands pass these admission checks. The leader's own commands bypass them.
     const propose: LeaderService = {
-      lead: (waiters) => proposals.lead(capacity.admit(leaderSide.admit(waiters))),
+      lead: (waiters) => {
+        if (firstUse?.mustWait(waiters) === true) return waiters;
+        const admitted = capacity.admit(leaderSide.admit(waiters));
+        return proposals.lead(firstUse?.admit(admitted) ?? admitted);
+      },
       failAll: (result) => proposals.failAll(result),
       delay: this.delay,
     };

@@ -23,6 +23,7 @@ export {
 } from './bootstrap/seed.ts';
 export { CallTiming, type CallStages } from './runtime/call-timing.ts';
 export type { ClusterView, LeaderSide } from './runtime/leader-side.ts';
+export type { ServiceUpgrades } from './runtime/service-upgrades.ts';
 export { SlowMachineMonitor } from './runtime/slow-machine.ts';
 export * from './runtime/state-machine.ts';
 export { systemEnvironment } from './runtime/system-environment.ts';

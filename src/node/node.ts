@@ -173,9 +173,8 @@ class HoldfastNode implements RaftNode {
     if (rejection.type === 'error') this.#lifecycle.instruments.rejected.add(rejection.error.code);
   }
 
-  get mayRaiseLevel(): boolean {
-    const isService = this.#options.downtime !== undefined;
-    return isService && this.#lifecycle.engine?.level.isUnopposed === true;
+  get reachableLevel(): number | undefined {
+    return this.#options.service && this.#lifecycle.engine?.level.reachable;
   }
 
   async changeMembership(change: MembershipChange, options?: CallOptions): Promise<void> {

@@ -209,6 +209,8 @@ export class HostedMachines {
   /** The built-in machine. It has no version, and no status or message names it. */
   readonly jobs: HostedJobs | undefined;
   observer: HostedObserver | undefined;
+  /** See `RegistryOptions.queriesUnused`. */
+  queriesUnused = false;
   /** The `MachineCall.index` of the last machine command. */
   lastIndex = 0;
   /** The date of the last machine command, from level 4 on. */
@@ -266,6 +268,7 @@ export class HostedMachines {
   /** Takes over what belongs to the process from the machines of the state that this replaces. */
   inherit(before: HostedMachines): void {
     this.observer = before.observer;
+    this.queriesUnused = before.queriesUnused;
     this.#failedMigrations = before.#failedMigrations;
     this.#migrations = new Map([...before.#migrations].filter(([, one]) => 'error' in one));
     this.#versions = this.#follow();
@@ -299,6 +302,11 @@ export class HostedMachines {
   /** Whether this program has machines or versions that are not active yet. */
   get hasNewer(): boolean {
     return this.#hasNewer;
+  }
+
+  /** Whether this program has the machine, and it has never been active. */
+  isUnused(name: ByteString): boolean {
+    return this.known.has(name) && !this.#active.versions.has(name) && !this.#dropped.has(name);
   }
 
   /** Whether the state of an active machine must be migrated for this version. */

@@ -43,4 +43,6 @@ export interface RegistryOptions {
   readonly machines?: ReadonlyMap<ByteString, HostedMachine> | undefined;
   readonly jobs?: HostedJobs | undefined;
   readonly observer?: HostedObserver | undefined;
+  /** Whether a machine that awaits its first command serves queries from its initial state. */
+  readonly queriesUnused?: boolean;
 }

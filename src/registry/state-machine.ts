@@ -63,11 +63,18 @@ export class RegistryStateMachine {
   #treeListener: (() => void) | undefined;
 
   /** Throws a `RangeError` when a limit is invalid. */
-  constructor({ limits = {}, machines, jobs, observer }: RegistryOptions = {}) {
+  constructor({
+    limits = {},
+    machines,
+    jobs,
+    observer,
+    queriesUnused = false,
+  }: RegistryOptions = {}) {
     this.proposedConfiguration = limitsText(resolveLimits(limits));
     this.configuration = limitsText(limitsAt(FIRST_LEVEL, limits));
     const hosted = new HostedMachines(machines, jobs);
     hosted.observer = observer;
+    hosted.queriesUnused = queriesUnused;
     const state = new RegistryState(INITIAL_LIMITS, undefined, undefined, undefined, hosted);
     this.leaderSide = new RegistryLeaderSide(() => this.#current.state, limits);
     this.#current = { state, entries: new EntryApplier(state, this.#pool, this.leaderSide.leases) };

@@ -46,6 +46,8 @@ export interface ClientHello {
   readonly program?: ClientProgram | undefined;
   /** Whether the client can decode the structured fields of registry errors; true from 0.4.0 on. */
   readonly readsErrorFields?: boolean;
+  /** The highest cluster level that the client's release supports; present from 0.7.0 on. */
+  readonly newestLevel?: number;
 }
 
 /** What a node sends to a client that it accepts. */
@@ -74,6 +76,7 @@ const HelloField = {
   host: 4,
   pid: 5,
   readsErrorFields: 6,
+  newestLevel: 7,
 } as const;
 const WelcomeField = {
   clientProtocolVersion: 1,
@@ -99,6 +102,7 @@ export function encodeClientHello(
     .number(HelloField.clientProtocolVersion, clientProtocolVersion)
     .text(HelloField.clusterName, clusterName);
   if (hello.readsErrorFields === true) fields.number(HelloField.readsErrorFields, 1);
+  if (hello.newestLevel !== undefined) fields.number(HelloField.newestLevel, hello.newestLevel);
   if (program !== undefined) {
     const { name, host, pid } = program;
     fields.text(HelloField.name, name).text(HelloField.host, host).number(HelloField.pid, pid);
@@ -123,6 +127,9 @@ export function decodeClientHello(
     clientProtocolVersion: Math.min(highest, CLIENT_PROTOCOL_VERSION),
     clusterName: fields.text(HelloField.clusterName),
     ...(fields.has(HelloField.readsErrorFields) ? { readsErrorFields: true } : {}),
+    ...(fields.has(HelloField.newestLevel) && {
+      newestLevel: fields.number(HelloField.newestLevel),
+    }),
   };
   if (!fields.has(HelloField.name)) return hello;
   const program = {

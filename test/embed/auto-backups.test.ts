@@ -239,6 +239,26 @@ describe('mishaps', { concurrency: 3 }, () => {
     }
   });
 
+  test('[LEVEL-50] a new machine serves queries at once, and a command activates it', async (t) => {
+    const { replica } = site(t);
+    const discover = await freeRange();
+    const added = defineStateMachine({
+      name: 'added',
+      state: () => ({ count: 0 }),
+      apply: (state, by: number) => (state.count += by),
+      query: (state, _: null) => state.count,
+    });
+    const former = await replica(discover);
+    await former.registry.put('a', '');
+    await former.stop();
+    const node = await replica(discover, { machines: { added } });
+    const machine = node.machine(added);
+    assert.equal(await machine.query(null), 0);
+    assert.equal(node.status().machines![0]!.version, 0);
+    await Promise.all([1, 2].map((by) => machine.propose(by)));
+    assert.equal(await machine.query(null), 3);
+  });
+
   test('[AUTO-5] a storage with slow writes gets backups, and a full one is thinned', async (t) => {
     const { fixed, saved, storage } = site(t);
     const write = storage.write.bind(storage);

@@ -30,19 +30,20 @@ const NEGOTIATION: Readonly<Record<string, number>> = {
   'src/client/jobs/worked-queue.ts': 1,
   'src/embed/service/local-host.ts': 1,
   'src/node/autopilot/autopilot.ts': 1,
-  'src/node/members/cluster-level.ts': 7,
+  'src/node/members/cluster-level.ts': 8,
   'src/node/members/peer-admission.ts': 1,
   'src/raft/membership-codec.ts': 1,
   'src/raft/membership.ts': 2,
   'src/registry/parse-command.ts': 1,
   'src/registry/snapshot/snapshot-reader.ts': 1,
   'src/registry/state-machine.ts': 1,
+  'src/server/lifecycle/service-upgrades.ts': 1,
   'src/server/registry-service.ts': 2,
   'src/server/requests/command-rules.ts': 1,
   // A command names the level that it needs.
   'src/client/link/errors.ts': 1,
   'src/client/link/write-batcher.ts': 1,
-  'src/server/requests/proposals.ts': 1,
+  'src/registry/leader/command-needs.ts': 1,
 };
 
 const files = sourceFiles().filter(

@@ -3,7 +3,7 @@
  * the right cluster, then carries requests and responses.
  */
 import { isIP, type Socket } from 'node:net';
-import { type ErrorCode, MalformedBytesError } from '../../base/index.ts';
+import { type ErrorCode, MalformedBytesError, NEWEST_LEVEL } from '../../base/index.ts';
 import {
   type Channel,
   decodeResponse,
@@ -178,6 +178,7 @@ class TcpEndpoint implements Channel {
       clusterName,
       program,
       readsErrorFields: true,
+      newestLevel: NEWEST_LEVEL,
     };
     const payload = encodeClientHello(hello, version);
     const setTimer = environment.setTimer.bind(environment);

@@ -274,26 +274,20 @@ export class ReplicaProcess {
       const remedy = 'To begin from that file, give `backups` a new address';
       environment.log('warn', `\`restore\` is ignored, since there are backups. ${remedy}`);
     }
-    const hooks = isRestored ? ({ delaysMachines: 'always' } as const) : {};
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
-    const served = await serveRegistry(
-      { ...node, peers, signal },
-      registry,
-      { ...listeners, hooks },
-      {
-        onStarting,
-        onLeadership: this.leaderships.changed,
-        metrics: () => this.#own(),
-        skipSnapshot: this.#skipSnapshot.signal,
-        replica: {
-          voters: discovery.voters,
-          isEphemeral: discovery.isEphemeral,
-          acceptor: this.#port.attach,
-          joins: start.type === 'join' ? start.cluster : undefined,
-          status: () => this.replica.status(),
-        },
+    const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {
+      onStarting,
+      onLeadership: this.leaderships.changed,
+      metrics: () => this.#own(),
+      skipSnapshot: this.#skipSnapshot.signal,
+      replica: {
+        voters: discovery.voters,
+        isEphemeral: discovery.isEphemeral,
+        acceptor: this.#port.attach,
+        joins: start.type === 'join' ? start.cluster : undefined,
+        status: () => this.replica.status(),
       },
-    );
+    });
     this.#show(served);
     if (isNew && !isRestored) {
       const state = discovery.restore === undefined ? 'with no data' : 'from the backup';

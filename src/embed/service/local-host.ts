@@ -59,15 +59,14 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     async startNode(signal) {
       const store = await stores.prepare(lock.servedUntil());
       const downtime = lock.downtime();
-      const isRestored = await seedIfEmpty(
+      await seedIfEmpty(
         { ...setup, store, path, backups, createUntil, signal, downtimeMs: downtime.ms },
         environment,
       );
       lock.endDowntime();
-      const delay = isRestored ? 'always' : 'once-used';
-      const delaysMachines = signOfProduction(process.env) === undefined ? undefined : delay;
+      const localStage = signOfProduction(process.env) === undefined ? 'development' : 'production';
       const offlineRenewals = () => notedRenewals(path);
-      const hooks = { downtime, offlineRenewals, environment, delaysMachines } as const;
+      const hooks = { downtime, offlineRenewals, environment, localStage } as const;
       const { node, server } = await startWithParts(
         { ...setup, store, signal, isBackground: true },
         { backups, log, hooks },

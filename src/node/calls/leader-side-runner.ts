@@ -141,12 +141,16 @@ export class LeaderSideRunner implements LeaderService {
    * cluster, and the commands of `opening`.
    */
   open(): void {
-    const { side, raiseLevel } = this.#options;
     if (this.#raft.role !== 'leader' || this.#opened === this.#raft.term) return;
     this.#opened = this.#raft.term;
-    raiseLevel();
-    const commands = side?.opening?.(this.#cluster) ?? [];
-    for (const command of isBytes(commands) ? [commands] : commands) this.#propose(command);
+    this.#options.raiseLevel();
+    this.proposeOpening();
+  }
+
+  /** Proposes the commands of `opening`. Returns whether all of them are in the log. */
+  proposeOpening(): boolean {
+    const commands = this.#options.side?.opening?.(this.#cluster) ?? [];
+    return (isBytes(commands) ? [commands] : commands).every((command) => this.#propose(command));
   }
 
   /** Proposes commands that are due; also called after each batch of applied entries. */
@@ -158,7 +162,7 @@ export class LeaderSideRunner implements LeaderService {
     if (command !== undefined) this.#propose(command);
   }
 
-  #propose(command: Uint8Array): void {
+  #propose(command: Uint8Array): boolean {
     const { proposals, deadline } = this.#options;
     this.#pending += 1;
     const done = (): void => {
@@ -175,7 +179,9 @@ export class LeaderSideRunner implements LeaderService {
     };
     // Raft did not accept the command, because of a leadership transfer or backpressure.
     // `LeaderSide.due` will return it again.
-    if (proposals.lead([waiter]).length > 0) done();
+    const isRejected = proposals.lead([waiter]).length > 0;
+    if (isRejected) done();
+    return !isRejected;
   }
 
   /** Returns the commands that the leader side accepts, and fails the others. */

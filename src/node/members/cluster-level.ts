@@ -17,6 +17,9 @@ import type { LevelStatus, MachineVersionStatus } from '../runtime/contract.ts';
 import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { versionOf } from '../runtime/machine-version.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import type { ServiceUpgrades } from '../runtime/service-upgrades.ts';
+
+const HOUR_MS = 3_600_000;
 
 /**
  * A member, and the release that it announced in its hello; undefined while it is not connected.
@@ -34,6 +37,7 @@ interface ClusterLevelOptions {
   readonly isNew: boolean;
   /** Returns the replicas that are not members. Undefined without an autopilot. */
   readonly spares: (() => readonly Known[]) | undefined;
+  readonly service: ServiceUpgrades | undefined;
 }
 
 /**
@@ -43,6 +47,9 @@ interface ClusterLevelOptions {
  *
  * A new cluster has no data that an older release could use. Its first leader raises the level at
  * once, before the first command.
+ *
+ * A service raises the level for the first command that needs it (see `FirstUse`), and so can
+ * afford a much longer wait. If it has begun from a backup, it keeps the level of that backup.
  */
 export class ClusterLevel {
   readonly #runtime: Runtime;
@@ -51,6 +58,9 @@ export class ClusterLevel {
   readonly #stamp: () => number;
   readonly #isNew: boolean;
   readonly #spares: ClusterLevelOptions['spares'];
+  readonly #service: ServiceUpgrades | undefined;
+  /** Since when this node has seen nothing that opposes a higher level, also as a follower. */
+  #unopposedSinceMs: number;
   /** When all conditions for raising the level were first met. `levelDelayMs` counts from here. */
   #readySinceMs: number | undefined;
   /** The highest level that this process has logged. */
@@ -64,6 +74,8 @@ export class ClusterLevel {
     this.#stamp = options.stamp;
     this.#isNew = options.isNew;
     this.#spares = options.spares;
+    this.#service = options.service;
+    this.#unopposedSinceMs = runtime.environment.now();
     this.#loggedLevel = levelOf(raft.membership);
     this.#loggedVersion = machineVersionOf(raft.membership);
   }
@@ -85,17 +97,34 @@ export class ClusterLevel {
     return this.#spares?.().some(({ identity }) => identity === undefined) === true;
   }
 
-  /** Whether this node leads, and no member holds the level or lacks the newest one. */
+  get current(): number {
+    return levelOf(this.#raft.membership);
+  }
+
+  /** The highest level that no connected process opposes. One that is away may still lack it. */
+  get reachable(): number {
+    const connected = this.members().filter(({ identity }) => identity !== undefined);
+    if (connected.length === 0 || this.#objection(connected) !== undefined) return this.current;
+    return Math.max(this.current, commonLevel(connected));
+  }
+
+  /** Whether `reachable` is above the cluster's level. */
   get isUnopposed(): boolean {
-    const members = this.members();
-    return this.leads && (this.#blocker(members) ?? holder(members)) === undefined;
+    return this.current < this.#peers.release.newestLevel && this.current < this.reachable;
+  }
+
+  /** Whether a service has data that its former release may need, although the cluster is new. */
+  get hasFormerData(): boolean {
+    const service = this.#service;
+    return service?.keepsRollback === true && supports(service.stateLevel(), 'storedLevel');
   }
 
   status(): LevelStatus {
     const members = this.members();
     const level = levelOf(this.#raft.membership);
     const { newestLevel } = newestOf(members, this.#peers.release);
-    const waitsFor = (): string => this.#blocker(members) ?? holder(members) ?? this.settling();
+    const waitsFor = (): string =>
+      this.#blocker(members) ?? this.#objection(members) ?? this.#waitText();
     return {
       level,
       newestLevel,
@@ -123,6 +152,8 @@ export class ClusterLevel {
       environment.log('info', `version ${version} of the state machine is active`);
     }
     this.#loggedVersion = version;
+    if (this.#service !== undefined && !this.isUnopposed)
+      this.#unopposedSinceMs = environment.now();
     const target = this.leads ? this.#ready() : undefined;
     if (target === undefined) {
       this.#readySinceMs = undefined;
@@ -130,8 +161,44 @@ export class ClusterLevel {
     }
     this.#readySinceMs ??= environment.now();
     const isSettled = environment.now() - this.#readySinceMs >= settings.levelDelayMs;
-    if (!isSettled && !this.isUnused()) return;
-    this.#raft.changeMembership(target, this.#stamp());
+    const isDue = environment.now() - this.#unopposedSinceMs >= this.#unusedLevelMs;
+    if (this.isUnused()) this.#raft.changeMembership(this.#firstTarget(target), this.#stamp());
+    else if (isSettled && isDue) this.raise('the time for a rollback has passed');
+  }
+
+  /** On the leader, raises the level without a delay. Returns false if it cannot do so now. */
+  raise(reason: string): boolean {
+    const target = this.#ready();
+    if (target === undefined) return false;
+    if (this.#raft.changeMembership(target, this.#stamp()).type !== 'appended') return false;
+    if (this.#service?.keepsRollback === true) {
+      const text = `the cluster rises to level ${this.current}, because ${reason}`;
+      const effect = `Do not roll back to a release of Holdfast before ${releaseOf(this.current)}`;
+      this.#runtime.environment.log('warn', `${text}. ${effect}`);
+    }
+    return true;
+  }
+
+  #firstTarget(newest: MembershipTarget): MembershipTarget {
+    const level = this.#service?.stateLevel() ?? FIRST_LEVEL;
+    return this.hasFormerData && mayStayAt(level) ? { ...newest, level } : newest;
+  }
+
+  get #unusedLevelMs(): number {
+    return mayStayAt(this.current) ? (this.#service?.unusedLevelMs ?? 0) : 0;
+  }
+
+  /** Names a process that keeps the level from rising unless an operator raises it. */
+  #objection(members: readonly Known[]): string | undefined {
+    const older = this.#service?.olderProcess();
+    return holder(members) ?? (older && `${older} runs an older release: upgrade or stop it`);
+  }
+
+  #waitText(): string {
+    if (this.#unusedLevelMs <= this.#runtime.settings.levelDelayMs) return this.settling();
+    const leftMs = this.#unopposedSinceMs + this.#unusedLevelMs - this.#runtime.environment.now();
+    const hours = Math.max(1, Math.ceil(leftMs / HOUR_MS));
+    return `the cluster level rises at the first call that needs it, or in about ${hours} h`;
   }
 
   /**
@@ -186,7 +253,7 @@ export class ClusterLevel {
     const target = this.#upgradeTarget(members);
     if (!raisesVersions(membership, target) || this.unreachable(members) !== undefined)
       return undefined;
-    return this.isUnused() || holder(members) === undefined ? target : undefined;
+    return this.isUnused() || this.#objection(members) === undefined ? target : undefined;
   }
 
   /**
@@ -272,6 +339,14 @@ export class ClusterLevel {
     const seconds = Math.ceil(this.#runtime.settings.levelDelayMs / 1000);
     return `the cluster level rises automatically once all members are connected for ${seconds} s`;
   }
+}
+
+/**
+ * Whether a service may stay at this level until a command needs a higher one. Lower levels lack
+ * features that no command's format asks for, such as fences and the options of jobs.
+ */
+function mayStayAt(level: number): boolean {
+  return supports(level, 'jobHandles');
 }
 
 function throwIfBlocked(blocker: string | undefined): void {

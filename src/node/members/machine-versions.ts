@@ -10,6 +10,7 @@ type Versions = ReadonlyMap<string, number>;
 const NONE: Versions = new Map();
 const NO_NAMES: ReadonlySet<string> = new Set();
 const MIGRATING = 'its migration is running, and calls wait for it';
+const UNUSED = 'it becomes active at its first command';
 /** How often a leader checks for members that lack a hosted state machine. */
 const CHECK_INTERVAL_MS = 1_000;
 
@@ -18,6 +19,9 @@ const CHECK_INTERVAL_MS = 1_000;
  * included, must have had a version for a while, because a member without it stops. If a member was
  * started with `holdLevel`, an operator decides. In a new cluster, and in a cluster of one, the
  * machines become active before the first command.
+ *
+ * A service activates a new machine for its first command; see `FirstUse`. One that keeps a
+ * rollback possible does so at no other time, and its versions wait also in a cluster of one.
  *
  * A process in which a migration has failed no longer announces that version. So the next attempt
  * waits until every member was restarted, and none has the faulty code. Corrected code would
@@ -39,7 +43,9 @@ export class MachineVersions {
   /** The active versions and the dropped machines that this process has logged. */
   #logged: Versions = NONE;
   #loggedDropped: ReadonlySet<string> = new Set();
-  readonly #delays: NodeOptions['delaysMachines'];
+  readonly #keepsRollback: boolean;
+  /** The new machines whose activation `activate` has appended in that term. */
+  #used = { names: NO_NAMES, term: 0 };
   readonly #hasUnsavedDrop: () => boolean;
   /**
    * The last log line about members that lack a machine or its newest version, so it is not
@@ -51,11 +57,11 @@ export class MachineVersions {
   /** `hasUnsavedDrop`: whether this node's last snapshot still has a machine that was dropped. */
   constructor(
     runtime: Runtime,
-    options: Pick<NodeOptions, 'stateMachine' | 'delaysMachines'>,
+    options: Pick<NodeOptions, 'stateMachine' | 'service'>,
     level: ClusterLevel,
     hasUnsavedDrop: () => boolean,
   ) {
-    this.#delays = options.delaysMachines;
+    this.#keepsRollback = options.service?.keepsRollback === true;
     this.#hasUnsavedDrop = hasUnsavedDrop;
     this.#runtime = runtime;
     this.#machine = options.stateMachine;
@@ -74,7 +80,7 @@ export class MachineVersions {
       this.#common = undefined;
       this.#loggedLacks = '';
     } else {
-      if (this.#level.isUnused() && this.#delays !== 'always') this.approve();
+      if (this.#level.isUnused() && !this.#level.hasFormerData) this.approve();
       this.#logLacks();
     }
   }
@@ -129,6 +135,30 @@ export class MachineVersions {
     this.#approved = { versions: this.#allHave(), term: this.#level.term };
   }
 
+  /** Whether no connected member opposes this new machine, and its activation is not under way. */
+  awaitsUse(name: string): boolean {
+    if (this.#usedNames.has(name)) return false;
+    const members = this.#level.members();
+    return (lackAmong(members, name, 0) ?? holder(members)) === undefined;
+  }
+
+  /**
+   * Makes these new machines `ready`, and has `propose` append their activation. Returns false if
+   * that is not possible now.
+   */
+  activate(names: readonly string[], propose: () => boolean): boolean {
+    const before = this.#used;
+    this.#used = { names: new Set([...this.#usedNames, ...names]), term: this.#level.term };
+    const ready = this.ready();
+    if (names.every((name) => ready.has(name)) && propose()) return true;
+    this.#used = before;
+    return false;
+  }
+
+  get #usedNames(): ReadonlySet<string> {
+    return this.#used.term === this.#level.term ? this.#used.names : NO_NAMES;
+  }
+
   /** Whether an approved version is still to be activated, or its migration to begin. */
   get isActivating(): boolean {
     return this.#hasOpen(this.#approved.versions);
@@ -160,18 +190,33 @@ export class MachineVersions {
   /**
    * Returns the versions that may be activated now; see `ClusterView.machines`. Poll it: the delay
    * counts from the first call that saw these versions.
+   *
+   * A service first raises its level. No command's format shows which level the new code's `apply`
+   * needs, and the former release could not return anyway.
    */
   ready(): Versions {
+    const versions = this.#due();
+    const needsLevel = this.#keepsRollback && this.#hasOpen(versions) && this.#level.isUnopposed;
+    if (needsLevel && !this.#level.raise('new code of a state machine becomes active')) return NONE;
+    return versions;
+  }
+
+  #due(): Versions {
     const versions = this.#allHave();
     const text = textOf(versions);
     const nowMs = this.#runtime.environment.now();
     if (this.#common?.text !== text) this.#common = { text, sinceMs: nowMs };
     const members = this.#level.members();
-    const delayMs = members.length === 1 && !this.#delays ? 0 : this.#runtime.settings.levelDelayMs;
+    const skipsDelay = members.length === 1 && !this.#keepsRollback;
+    const delayMs = skipsDelay ? 0 : this.#runtime.settings.levelDelayMs;
     const mayRise = nowMs - this.#common.sinceMs >= delayMs && holder(members) === undefined;
-    if (mayRise) return versions;
     const approved = this.#approved.term === this.#level.term ? this.#approved.versions : NONE;
-    return new Map([...versions].filter(([name, version]) => approved.get(name) === version));
+    const isDue = ([name, version]: [string, number]): boolean => {
+      if (approved.get(name) === version) return true;
+      if (this.#machine.machines?.inForce.has(name) === true) return mayRise;
+      return this.#usedNames.has(name) || (mayRise && !this.#keepsRollback);
+    };
+    return new Map([...versions].filter(isDue));
   }
 
   /** The machines that all members have, in the highest versions that all support. */
@@ -224,6 +269,7 @@ export class MachineVersions {
       lackAmong(members, name, version) ??
       this.#level.unreachable(members) ??
       holder(members) ??
+      (version === 0 && this.#keepsRollback ? UNUSED : undefined) ??
       (this.#isEarly(name, newest)
         ? `its migration needs cluster level ${needed}: see \`holdfast level\``
         : this.#level.settling())

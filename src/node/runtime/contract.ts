@@ -14,6 +14,7 @@ import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.t
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
 import type { CallTiming } from './call-timing.ts';
 import type { LogBudget, NodeSettings } from './settings.ts';
+import type { ServiceUpgrades } from './service-upgrades.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export type { LogLevel };
@@ -128,11 +129,8 @@ export interface NodeOptions {
   readonly joins?: JoinedCluster | undefined;
   /** With it, cluster time counts outages, as in a service. By default it stands still in them. */
   readonly downtime?: DatedState | undefined;
-  /**
-   * Makes new machines and versions wait for `levelDelayMs` also in a cluster of one, and with
-   * `always` also in a new cluster. So a service can roll a bad release back.
-   */
-  readonly delaysMachines?: 'once-used' | 'always' | undefined;
+  /** Present in a service. Without it, only `levelDelayMs` and operators decide on upgrades. */
+  readonly service?: ServiceUpgrades | undefined;
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;
@@ -465,8 +463,8 @@ export interface RaftNode {
    * Absent: not known.
    */
   readonly level?: number | undefined;
-  /** Whether this node leads a service whose level waits at most for `levelDelayMs`. */
-  readonly mayRaiseLevel?: boolean;
+  /** In a service: the level to which a command may raise the cluster, as far as is known here. */
+  readonly reachableLevel?: number | undefined;
   /**
    * The highest index that this node may have applied before its restart. `Infinity` while the node
    * starts, and on an empty store until the leader has replicated the data to it. Absent: 0.

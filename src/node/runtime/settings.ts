@@ -76,7 +76,8 @@ export interface NodeSettings {
   readonly snapshotChunkBytes: number;
   /**
    * The cluster rises to a higher level once all members have been connected for this long, each
-   * with a release that supports the level.
+   * with a release that supports the level. Unless you set it, a service in production waits for a
+   * day.
    */
   readonly levelDelayMs: number;
   /**

@@ -302,12 +302,14 @@ export function askMachine(
       ? payload
       : { type: 'machine', revision: state.store.revision, payload };
   }
-  const machine = activeMachine(state, name);
-  if ('code' in machine) return machine;
+  const { machines } = state;
+  const isInitial = machines.queriesUnused && machines.isUnused(name);
+  const absent = isInitial ? undefined : checkActive(state, name);
+  if (absent !== undefined) return absent;
   const rejection = isInspection(body) ? undefined : checkNotDiverged(state, name);
   if (rejection !== undefined) return rejection;
   try {
-    const payload = machine.hosted.query(body);
+    const payload = machines.known.get(name)!.query(body);
     return { type: 'machine', revision: state.store.revision, payload };
   } catch (error) {
     return registryError('invalid-argument', `${show(name)} threw: ${shown(error)}`);

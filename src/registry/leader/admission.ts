@@ -68,9 +68,7 @@ export function checkServed(
   const isUnusual = isHeld || state.machines.digests.diverged.size > 0;
   const decoded = isUnusual ? decode(state, bytes) : undefined;
   if (decoded === undefined) return undefined;
-  const { command } = decoded;
-  const parts =
-    command.type === 'joined' ? command.commands.map((part) => decode(state, part)) : [decoded];
+  const parts = partsOf(state, decoded);
   for (const part of parts) {
     if (part === undefined || state.hasResultFor(part.header)) continue;
     const early = isHeld ? checkGrantsNothing(part.command) : undefined;
@@ -106,7 +104,18 @@ function lowersTokens({ machines, level }: RegistryState, command: RegistryComma
   return isUndated && machines.digests.diverged.has(REGISTRY) && supports(level, 'datedAccept');
 }
 
-function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {
+/** Returns the commands of a batch, or else the command itself. */
+export function partsOf(
+  state: RegistryState,
+  decoded: DecodedCommand,
+): (DecodedCommand | undefined)[] {
+  const { command } = decoded;
+  return command.type === 'joined'
+    ? command.commands.map((part) => decode(state, part))
+    : [decoded];
+}
+
+export function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {
   if (command.type === 'machine') return [command.machine];
   return command.type === 'txn' ? [...command.success, ...command.failure].flatMap(machinesIn) : [];
 }
@@ -115,7 +124,7 @@ function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {
  * Decodes a command. Returns undefined for a malformed or oversized one, which needs no admission
  * check: `apply` rejects it without changing anything.
  */
-function decode({ limits }: RegistryState, bytes: Uint8Array): DecodedCommand | undefined {
+export function decode({ limits }: RegistryState, bytes: Uint8Array): DecodedCommand | undefined {
   try {
     const read = decodeWithin(bytes, limits);
     return 'command' in read ? read : undefined;

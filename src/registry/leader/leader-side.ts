@@ -1,6 +1,7 @@
 import { encodeCommand, expiresSessions, BARE_HEADER } from '../schema/codec/command.ts';
 import { HoldfastError, supports } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
+import { type CommandNeeds, unmetNeeds } from './command-needs.ts';
 import { JOBS, type VoterView } from '../schema/job-types.ts';
 import { REGISTRY } from '../machine-digests.ts';
 import { MachineTasks } from './machine-tasks.ts';
@@ -216,6 +217,11 @@ export class RegistryLeaderSide {
       return new HoldfastError('stopped', 'all replicas are stopping: retry once new ones run');
     }
     return checkServed(this.#state(), command, isLeader);
+  }
+
+  /** See `ServiceUpgrades.unmetNeeds` of the node. */
+  unmetNeeds(command: Uint8Array, level: number): CommandNeeds | undefined {
+    return unmetNeeds(this.#state(), command, level);
   }
 
   /** See `LeaderSide.growthWithin` of the node. */

@@ -34,6 +34,7 @@ import type { ResolvedOptions, ServerOptions, ServerTls } from './server-options
 import { nodeBudgets } from './state-budget.ts';
 import { trackConnections } from './track-connections.ts';
 import { runTreeWork } from './hash-tree-scheduler.ts';
+import { type ServiceStage, serviceUpgrades, StoreSharers } from './service-upgrades.ts';
 import { datedState, WallClock } from './wall-clock.ts';
 
 /** Hooks and shared parts from the server's owner, used by every instance of its node. */
@@ -60,7 +61,8 @@ export interface ServerHooks {
   readonly downtime?: Downtime;
   /** See `SessionLeases.offlineRenewals`. */
   readonly offlineRenewals?: () => (session: number) => number;
-  readonly delaysMachines?: NodeOptions['delaysMachines'];
+  /** Present for a service on one machine. Replicas always count as production. */
+  readonly localStage?: ServiceStage;
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
@@ -114,14 +116,21 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(setup);
-  const transport = transportOf(setup, { ...secured, connections }, (): RegistryService => service);
+  const sharers = hooks.localStage && new StoreSharers();
+  const onClient: TcpTransportOptions['onClient'] = (connection) => {
+    sharers?.connected(connection);
+    return service.serveClient(connection);
+  };
+  const transport = transportOf(setup, { ...secured, connections, onClient });
+  const stage = stageOf(hooks);
+  const { levelDelayMs } = options.settings ?? {};
   const nodeOptions: NodeOptions = {
     id,
     clusterName,
     address,
     peers,
     joins,
-    delaysMachines: hooks.delaysMachines,
+    service: stage && serviceUpgrades(registry, { stage, levelDelayMs, sharers }),
     downtime: (hooks.replica ?? hooks.downtime) && datedState(registry),
     store: options.store,
     transport,
@@ -177,6 +186,10 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   return { node, service, registry, stopBackgroundTasks, whyCannotRejoin };
 }
 
+function stageOf({ replica, localStage }: ServerHooks): ServiceStage | undefined {
+  return replica === undefined ? localStage : 'production';
+}
+
 function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): ConnectionTracker {
   const { serviceLimits, settings } = resolved;
   const tracker =
@@ -192,8 +205,7 @@ function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): Co
 
 function transportOf(
   { resolved, environment, hooks }: InstanceOptions,
-  port: Pick<TcpTransportOptions, 'tls' | 'connections'>,
-  service: () => RegistryService,
+  port: Pick<TcpTransportOptions, 'tls' | 'connections' | 'onClient'>,
 ): TcpTransport {
   return new TcpTransport({
     ...resolved.listen,
@@ -201,7 +213,6 @@ function transportOf(
     routes: resolved.routes,
     limits: tcpLimitsOf(resolved.settings),
     ...port,
-    onClient: (connection) => service().serveClient(connection),
     onHttp: hooks.onHttp,
     acceptor: hooks.replica?.acceptor,
   });
@@ -242,7 +253,13 @@ function registryOf({ resolved, environment, hooks }: InstanceOptions): {
   const isLeader = (): boolean => registry.leaderSide.isLeading;
   const observer = new MachineActivity(environment, [...machines.keys()], isLeader);
   const jobs = new JobsMachine();
-  const registry = new RegistryStateMachine({ limits: resolved.limits, machines, jobs, observer });
+  const registry = new RegistryStateMachine({
+    queriesUnused: stageOf(hooks) === 'production',
+    limits: resolved.limits,
+    machines,
+    jobs,
+    observer,
+  });
   registry.leaderSide.leases.downtime = hooks.downtime;
   registry.leaderSide.leases.offlineRenewals = hooks.offlineRenewals;
   return { registry, activity: observer };

@@ -79,17 +79,18 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
 /**
  * Checks a command against the cluster's level and limits before it enters the log. The number of
  * list items is checked here only for long commands: short ones are cheap to decode, so `apply`
- * checks them.
+ * checks them. `reachable` is the level to which the leader would raise the cluster for it.
  */
 export function checkForLog(
   { registry, stateMachine, keepsAccessOpen }: HandlerContext,
   bytes: Uint8Array,
+  reachable = 0,
 ): HoldfastError | undefined {
   if (keepsAccessOpen === true && registry.rights.isOpen && rightsChangeIn(bytes) === 'guests') {
     return needsCertificates();
   }
   const needed = levelForCommand(bytes);
-  if (needed > registry.level) return tooEarly(needed, registry.level);
+  if (needed > registry.level && needed > reachable) return tooEarly(needed, registry.level);
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
   return rejection === undefined
     ? stateMachine.leaderSide.reject(bytes, false)

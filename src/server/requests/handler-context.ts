@@ -125,5 +125,5 @@ export interface ClientScope {
 
 /** What serving clients takes of a node. */
 export type ServedNode = RecoveringNode &
-  Pick<RaftNode, 'id' | 'clock' | 'status' | 'members' | 'isBehind' | 'mayRaiseLevel'> &
+  Pick<RaftNode, 'id' | 'clock' | 'status' | 'members' | 'isBehind' | 'reachableLevel'> &
   Pick<RaftNode, 'propose' | 'leaderQuery' | 'changeMembership' | 'transfer'>;

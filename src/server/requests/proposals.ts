@@ -1,11 +1,5 @@
-import { type HoldfastError, supports } from '../../base/index.ts';
-import {
-  GUEST,
-  levelForCommand,
-  opensSession,
-  withLeaseLogin,
-  withLogin,
-} from '../../registry/index.ts';
+import { supports } from '../../base/index.ts';
+import { GUEST, opensSession, withLeaseLogin, withLogin } from '../../registry/index.ts';
 import type { ClientLogin } from '../auth/client-login.ts';
 import type { ClientLimiter } from './client-limits.ts';
 import { checkForLog } from './command-rules.ts';
@@ -34,37 +28,15 @@ export class Proposals {
   }
 
   propose(request: RequestOf<'propose'>, open: OpenRequest): void {
-    const check = (): HoldfastError | undefined => checkForLog(this.#context, request.command);
+    const context = this.#context;
     const mustWait = this.#isUncertain || this.#mayHideLevel(request.command);
-    if (!mustWait && check() === undefined) return this.#proposeNow(request, open);
-    const decide = (): void => {
-      const rejection = check();
+    if (!mustWait && checkForLog(context, request.command) === undefined)
+      return this.#proposeNow(request, open);
+    this.#onceCurrent(request, open, () => {
+      const rejection = checkForLog(context, request.command, context.node.reachableLevel);
       if (rejection === undefined) this.#proposeNow(request, open);
       else this.#ends.fail(request.id, rejection);
-    };
-    this.#onceCurrent(request, open, () => {
-      if (this.#awaitsLevel(request.command)) this.#onceRaised(request, open, decide);
-      else decide();
     });
-  }
-
-  /** Whether the command needs a level that the node may raise for it. */
-  #awaitsLevel(command: Uint8Array): boolean {
-    const { node, registry } = this.#context;
-    return levelForCommand(command) > registry.level && node.mayRaiseLevel === true;
-  }
-
-  /** A program that runs for less than `levelDelayMs` would otherwise never get a new level. */
-  #onceRaised(request: RequestOf<'propose'>, open: OpenRequest, proceed: () => void): void {
-    // After a failure, `proceed` rejects the command with the level that it needs.
-    const settled = (): void => {
-      this.#share.end(open);
-      if (this.#ends.isOpen(request.id, open)) this.#onceCurrent(request, open, proceed);
-    };
-    this.#share.begin(open);
-    this.#context.node
-      .changeMembership({ type: 'raiseLevel' }, callOptions(request.timeoutMs))
-      .then(settled, settled);
   }
 
   #proposeNow(request: RequestOf<'propose'>, open: OpenRequest): void {

@@ -61,7 +61,7 @@ export interface Call {
 
 export interface StartOverrides extends Pick<
   NodeOptions,
-  'newestLevel' | 'holdLevel' | 'notes' | 'downtime'
+  'newestLevel' | 'holdLevel' | 'notes' | 'downtime' | 'service'
 > {
   readonly address?: string;
   readonly clusterName?: string;
@@ -140,6 +140,7 @@ export class Cluster {
       joins: overrides.joins,
       notes: overrides.notes,
       downtime: overrides.downtime,
+      service: overrides.service,
       isObserved: () => this.#options.isObserved?.(name) ?? true,
       store: new DiskStore(this.disk(name), this.world, life),
       transport,

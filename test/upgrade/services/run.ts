@@ -32,6 +32,7 @@ export async function upgradeService(
   ];
   if (!isQuick) {
     steps.push([`deploy of ${to.name}`, () => service.roll(to, size)], ...round(service, to, from));
+    steps.push(...rollbackByBackup(service, from, to));
     if (hasNewLevel) steps.push(...atNewLevel(service, from, to));
   }
   steps.push(['no call failed, and no write or job was lost or doubled', () => service.check()]);
@@ -74,6 +75,14 @@ function roundOfReplicas(service: Deployment, own: Build, other: Build): NamedSt
     ['replicas of both releases stop together, with a final backup', () => service.stopAll()],
     [`${own.name} begins from that backup`, () => service.start(own, REPLICAS)],
   ];
+}
+
+/** Begins and ends with the newer build, which has begun from a backup. */
+function rollbackByBackup(service: Deployment, older: Build, newer: Build): NamedStep[] {
+  return [older, newer].flatMap((build): NamedStep[] => [
+    ['all stop, and only their backup stays', () => service.stopAll()],
+    [`${build.name} begins from it, at the former level`, () => service.start(build)],
+  ]);
 }
 
 function atNewLevel(service: Deployment, older: Build, newer: Build): NamedStep[] {
