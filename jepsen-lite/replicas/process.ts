@@ -10,6 +10,7 @@ import { VACANT_AFTER_MS } from '../../src/embed/replica/vacancy.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { StoreEdit } from '../../src/replica/contract.ts';
 import { IdleStore, writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
+import { writeOrigin } from '../../src/replica/index.ts';
 import type { HostedNode, NodeStart, StoreOwner } from '../../src/replica/index.ts';
 import { replayingInto } from '../../src/server/lifecycle/wall-clock.ts';
 import type { Offer, OfferResponse, StateBudget } from '../../src/transport/index.ts';
@@ -175,6 +176,7 @@ export class ReplicaProcess implements SimulatedReplica {
       manualRecovery,
       vacantAfterMs: isEphemeral ? VACANT_AFTER_MS[isInMemory ? 'memory' : 'disk'] : undefined,
       soleVoterUpTo: stored.soleVoterUpTo,
+      storedLog: stored.log,
       createUntil: Infinity,
     };
     const replica = new Replica(
@@ -277,11 +279,15 @@ export class ReplicaProcess implements SimulatedReplica {
 
   async #writeSeed(): Promise<void> {
     if (!this.incarnation.over) this.#fleet.safety.bootstraps(this);
-    if (this.#backups && (await this.#backups.writeSeed(this.#store, this.id))) return;
     const state = registryApplication({}).stateMachine.snapshot();
     const ancestors = ancestorsOfRestored(this.setup.restores ?? '');
     const cluster = { id: this.id, clusterName: CLUSTER_NAME, ancestors };
-    await writeEmptySeed(this.#store, cluster, state, this.incarnation);
+    const empty = (): Promise<void> =>
+      writeEmptySeed(this.#store, cluster, state, this.incarnation);
+    const backup = (): Promise<void> | undefined => this.#backups?.writeSeed(this.#store, this.id);
+    const has = { hasBackup: this.#backups?.hasBackup === true, hasFile: !!this.setup.restores };
+    const facts = { mode: 'replica', mayCreate: true, ...has } as const;
+    await writeOrigin(facts, { backup, file: empty, empty }, this.incarnation);
   }
 
   #createNode(start: NodeStart, failed: (error: unknown) => void): SimulatedNode {

@@ -1,86 +1,137 @@
 /** The automatic backups of one process. They outlive the nodes that it starts and stops. */
-import { ageText, descendsFrom, messageOf, oneLine, type BackupStatus } from '../base/index.ts';
+import { ageText, HoldfastError, messageOf, type BackupStatus } from '../base/index.ts';
 import type { LogStore } from '../log-store/index.ts';
 import type { Environment, NodeId } from '../node/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
-import type { LogPosition, ReplicaBackups } from '../replica/index.ts';
-import { dateOf, sleep, type BackupContext, type BackupSettings, type Task } from './context.ts';
-import { HEARTBEAT_MS, Ownership } from './ownership.ts';
+import type { GatedHost, GateView, LogPosition } from '../replica/index.ts';
+import type { ReplicaBackups, StoredState, Verdict } from '../replica/index.ts';
+import { contextOf, dateOf, sleep, type BackupContext, type BackupSettings } from './context.ts';
+import type { WaitReason } from './gate.ts';
+import { Gatekeeper, type Outcome } from './gatekeeper.ts';
+import { strangerError, waitText } from './messages.ts';
+import { Problems } from './problems.ts';
 import { Restorer } from './restorer.ts';
-import { Saver, type BackupSource } from './saver.ts';
+import { logOf, Saver, type BackupSource } from './saver.ts';
+import { addsNothing, finalOf, isBehind, isKept, isOutdated, recordOf } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
-import { TimedStorage } from './timed-storage.ts';
+import { Tenure } from './tenure.ts';
+import { uploadYielded } from './upload.ts';
 
 const CHECK_MS = 500;
-const RETRY_LAST_MS = 250;
-/** How long a member without a leader sends the heartbeats. */
-const STAND_IN_MS = 120_000;
-const LOG_AGAIN_MS = 300_000;
-const FAILURES: Readonly<Record<Task, string>> = {
-  access: 'cannot use the backups in',
-  save: 'cannot save a backup in',
-  thin: 'cannot delete old backups in',
-};
+const RETRY_MS = { last: 250, yielded: 2_000 };
+
+/** Only `open` lets a leader accept writes. `gated` waits for the gate, `closing` for the stop. */
+type Seal = 'open' | 'gated' | 'closing';
 
 export class AutoBackups implements ReplicaBackups {
   readonly #context: BackupContext;
+  readonly #problems: Problems;
+  readonly #gate: Gatekeeper;
   readonly #restorer: Restorer;
   readonly #closed = new AbortController();
-  /** The tasks whose last attempt has failed. */
-  readonly #problems = new Map<Task, string>();
-  readonly #loggedAtMs = new Map<string, number>();
   #source: BackupSource | undefined;
-  /** Defined while the node leads and accepts writes. */
-  #leading: { readonly saver: Saver; readonly ended: AbortController } | undefined;
-  #isSealed = false;
+  /** Defined while the node leads, and is not about to stop. */
+  #leading: { readonly tenure: Tenure; readonly ended: AbortController } | undefined;
+  #seal: Seal = 'open';
 
   /** @param newMachine returns an empty state with this program's machines */
   constructor(
-    given: BackupStorage,
+    storage: BackupStorage,
     settings: BackupSettings,
     environment: Environment,
     newMachine: () => RegistryStateMachine,
   ) {
-    const storage = new TimedStorage(given, environment);
-    const ownership = new Ownership(storage, environment, settings);
-    this.#context = { ...settings, environment, storage, ownership, attempt: this.#attempt };
     const { signal } = this.#closed;
-    this.#restorer = new Restorer(this.#context, newMachine, signal);
+    this.#problems = new Problems(environment, storage.address, () => this.#ageNote());
+    this.#context = contextOf(storage, settings, environment, this.#problems, signal);
+    this.#gate = new Gatekeeper(this.#context);
+    this.#restorer = new Restorer(this.#context, this.#gate, newMachine);
     // Wrong credentials are named now, and not when this process leads for the first time.
-    void this.#attempt('access', signal, () => ownership.survey('', signal));
-    Promise.all([this.#follow(), this.#standIn()]).catch(() => undefined);
+    void this.#context.attempt('access', signal, () => this.#gate.watch.look(signal));
+    this.#keepFollowing().catch(() => undefined);
   }
 
   /** Sets the node that this process runs. */
   attach(source: BackupSource | undefined): void {
     this.#source = source;
-    this.#stopSaving();
-    this.seal(this.#isSealed);
+    this.#endTenure();
+    this.#enter(this.#seal);
+  }
+
+  guard(host: GatedHost): void {
+    this.#gate.host = host;
   }
 
   close(): void {
     this.#closed.abort();
-    this.#stopSaving();
+    this.#endTenure();
+    this.#gate.heartbeat.release();
   }
 
   /** Returns undefined unless this process leads. */
   status(): BackupStatus | undefined {
-    const own = { address: this.#context.storage.address };
-    const [problem = ''] = this.#problems.values();
-    return this.#leading && { ...own, problem, ...this.#leading.saver.status() };
+    if (this.#leading === undefined) return undefined;
+    const yielded = this.#gate.watch.last?.yielded[0]?.name;
+    const own = { address: this.#context.storage.address, problem: this.#problems.first };
+    return { ...own, ...this.#leading.tenure.status(), ...(yielded && { yielded }) };
   }
 
   get hasBackup(): boolean {
-    return this.#restorer.hasBackup;
+    return (this.#gate.watch.last?.backups.length ?? 0) > 0;
   }
 
-  bootstrapBlocker(isDue: boolean, id: string = ''): string | undefined {
-    this.#context.ownership.replica = id;
-    return this.#restorer.blocker(isDue);
+  get owner(): ReplicaBackups['owner'] {
+    return this.#gate.watch.last?.records[0];
+  }
+
+  /** Resolves to the addresses in the highest record; to none if the storage fails. */
+  async recordedAddresses(): Promise<readonly string[]> {
+    const look = await this.#gate.watch.look(this.#closed.signal).catch(() => undefined);
+    return look?.records[0]?.members ?? [];
+  }
+
+  get isAdmitted(): boolean {
+    return this.#seal !== 'gated';
+  }
+
+  admit(isAdmitted: boolean): void {
+    if (isAdmitted && this.#seal === 'gated') this.#gate.spendClaim();
+    if (this.#seal !== 'closing') this.#enter(isAdmitted ? 'open' : 'gated');
+  }
+
+  seal(isSealed: boolean): void {
+    // The final backup of an undone stop may still arrive, and would end the epoch.
+    if (isSealed || this.#seal === 'closing') this.#enter(isSealed ? 'closing' : 'gated');
+  }
+
+  async pass(
+    view: () => GateView,
+    onWait: (reason: string) => void,
+    signal: AbortSignal,
+  ): Promise<Verdict> {
+    const { address } = this.#context.storage;
+    const waits = (reason: WaitReason, cause: unknown): void => {
+      // No wait would mend such a storage, and nothing can have been saved in it.
+      if (Object(cause).code === 'invalid-argument' && view().peers.agree && !view().log) {
+        const text = `cannot use the backups in ${address}: ${messageOf(cause)}`;
+        throw new HoldfastError('configuration-mismatch', text, { cause });
+      }
+      onWait(waitText(address, reason, this.#gate.watch.last, cause));
+    };
+    const outcome = await this.#gate.pass({ view, waits }, signal);
+    const { decision, look } = outcome;
+    if (decision.type !== 'resume') this.admit(false);
+    const [top] = look?.records ?? [];
+    const hasWon = decision.type === 'begin' || decision.type === 'continue';
+    // The claim must last while the data are loaded.
+    if (top !== undefined && (hasWon || (decision.type === 'resume' && view().node === 'sealed'))) {
+      this.#gate.hold(look!, top.clusterId, this.#closed.signal);
+    }
+    return this.#verdictOf(outcome);
   }
 
   /** See `Restorer.writeSeed`. */
-  writeSeed(store: LogStore, id: string): Promise<boolean> {
+  writeSeed(store: LogStore, id: string): Promise<void> {
     return this.#restorer.writeSeed(store, id as NodeId);
   }
 
@@ -88,88 +139,107 @@ export class AutoBackups implements ReplicaBackups {
     return this.#restorer.newerThan(own);
   }
 
-  seal(isSealed: boolean): void {
-    this.#isSealed = isSealed;
-    if (this.#source !== undefined) this.#source.registry.leaderSide.isSealed = isSealed;
-    if (isSealed) this.#stopSaving();
+  async saveYielded({ machine, ...position }: StoredState): Promise<string> {
+    const { report, storage, closed } = this.#context;
+    const state = { ...position, registry: machine as RegistryStateMachine };
+    for (; ; await sleep(this.#context, RETRY_MS.yielded, closed)) {
+      const saving = uploadYielded(this.#context, (use) => use(state), closed);
+      const name = await saving.catch((error: unknown) => report('save', error));
+      if (name) return `${storage.address}/${name}`;
+    }
   }
 
   async saveLast(isFinal: boolean, signal: AbortSignal): Promise<void> {
-    for (;;) {
-      const saver = this.#source && new Saver(this.#context, this.#source);
-      if (saver && (await this.#attempt('save', signal, () => saver.saveLast(isFinal, signal))))
-        return;
-      await sleep(this.#context, RETRY_LAST_MS, signal);
+    for (; ; await sleep(this.#context, RETRY_MS.last, signal)) {
+      const source = this.#source;
+      if (source === undefined) continue;
+      const tenure = new Tenure(this.#context, this.#gate, source);
+      const save = (): Promise<void> =>
+        tenure.saveLast(isFinal, signal).catch((error: unknown) => {
+          if (!this.#isOvertaken(source)) throw error;
+        });
+      if (await this.#context.attempt('save', signal, save)) return;
     }
+  }
+
+  /** Whether the next holder on this machine has saved a later state than the stopped node's. */
+  #isOvertaken(source: BackupSource): boolean {
+    const look = this.#gate.watch.last;
+    return source.node.status().role === 'stopped' && !!look && isBehind(look, logOf(source));
   }
 
   async hasEnded(rescues: boolean): Promise<boolean> {
-    const [{ ownership }, { signal }, source] = [this.#context, this.#closed, this.#source];
-    const { clusterId = '', commitIndex = 0 } = source?.node.status() ?? {};
-    if (source === undefined || clusterId === '') return false;
-    const survey = await ownership.survey(clusterId, signal).catch(() => undefined);
-    if (survey === undefined) return false;
-    const saver = new Saver(this.#context, source);
-    if (rescues) await this.#attempt('save', signal, () => saver.rescue(survey, signal));
-    return ownership.hasEnded(survey, clusterId, commitIndex);
+    const { attempt, closed } = this.#context;
+    const source = this.#source;
+    if (source === undefined || logOf(source).clusterId === '') return false;
+    const look = await this.#gate.watch.look(closed).catch(() => undefined);
+    if (look === undefined) return false;
+    const log = logOf(source);
+    if ((finalOf(look, log)?.index ?? -1) >= log.index) return true;
+    const applied = { ...log, index: source.node.appliedIndex };
+    const epoch = recordOf(look, log)?.epoch;
+    if (!rescues || epoch === undefined) return false;
+    const saver = new Saver(this.#context, source, () => epoch);
+    if (isOutdated(look, applied) && !isKept(look, applied)) {
+      await attempt('save', closed, () => saver.saveYielded(closed));
+    } else if (!addsNothing(look, applied)) {
+      await attempt('save', closed, () => saver.save(epoch, false, closed));
+    }
+    return false;
   }
 
-  /** Resolves to whether the storage shows that a later cluster has begun from this one. */
-  async hasSuccessor(clusterId: string, signal: AbortSignal): Promise<boolean> {
-    const survey = await this.#context.ownership.survey(clusterId, signal).catch(() => undefined);
-    return descendsFrom(survey?.owner?.clusterId ?? '', clusterId);
+  followRole(): void {
+    const source = this.#source;
+    const leads = source?.registry.leaderSide.isLeading && source.node.status().role === 'leader';
+    if (!leads || this.#seal === 'closing' || this.#closed.signal.aborted) return this.#endTenure();
+    if (this.#leading !== undefined) return;
+    const tenure = new Tenure(this.#context, this.#gate, source);
+    const ended = new AbortController();
+    this.#leading = { tenure, ended };
+    this.#problems.clear();
+    const admit = (): void => {
+      this.#gate.spendClaim();
+      this.admit(true);
+    };
+    const dismiss = (outcome: Outcome): void => {
+      this.admit(false);
+      this.#gate.host?.dismissed(this.#verdictOf(outcome));
+    };
+    tenure.run({ isAdmitted: () => this.isAdmitted, admit, dismiss }, ended.signal);
   }
 
-  async #follow(): Promise<never> {
+  abandonClaim(): void {
+    if (this.#leading === undefined && this.#seal !== 'closing') this.#gate.heartbeat.release();
+  }
+
+  async #keepFollowing(): Promise<never> {
     for (;;) {
       await sleep(this.#context, CHECK_MS, this.#closed.signal);
-      const source = this.#source;
-      const leads = source?.registry.leaderSide.isLeading && source.node.status().role === 'leader';
-      if (!leads || this.#isSealed) this.#stopSaving();
-      else if (this.#leading === undefined && !this.#closed.signal.aborted) {
-        this.#problems.clear();
-        this.#leading = { saver: new Saver(this.#context, source), ended: new AbortController() };
-        this.#leading.saver.run(this.#leading.ended.signal);
-      }
+      this.followRole();
     }
   }
 
-  /** A recovery takes longer than the silence after which another cluster begins. */
-  async #standIn(): Promise<never> {
-    const [{ ownership, environment }, { signal }] = [this.#context, this.#closed];
-    for (let ledAtMs = environment.now(); ; await sleep(this.#context, HEARTBEAT_MS, signal)) {
-      const { role, leader, clusterId = '' } = this.#source?.node.status() ?? {};
-      if (leader !== undefined || role === 'stopped' || clusterId === '')
-        ledAtMs = environment.now();
-      else if (environment.now() - ledAtMs < STAND_IN_MS) {
-        await ownership.renew(clusterId, signal).catch(() => undefined);
-      }
-    }
+  #verdictOf({ decision, look }: Outcome): Verdict {
+    if (decision.type === 'yield') return decision;
+    if (decision.type === 'continue') return { type: 'continue', term: look!.records[0]!.term };
+    if (decision.type !== 'fail') return { type: decision.type === 'begin' ? 'begin' : 'resume' };
+    const { address } = this.#context.storage;
+    return { type: 'fail', error: strangerError(address, decision.reason, look!) };
   }
 
-  #stopSaving(): void {
+  #enter(seal: Seal): void {
+    if (seal !== this.#seal && seal !== 'open') this.#endTenure();
+    this.#seal = seal;
+    if (this.#source !== undefined) this.#source.registry.leaderSide.isSealed = seal !== 'open';
+  }
+
+  #endTenure(): void {
     this.#leading?.ended.abort();
     this.#leading = undefined;
   }
 
-  readonly #attempt: BackupContext['attempt'] = async (task, signal, work) => {
-    const { environment, storage } = this.#context;
-    try {
-      await work();
-      if (this.#problems.delete(task)) environment.log('info', `${storage.address} works again`);
-      return true;
-    } catch (error) {
-      if (signal.aborted) return false;
-      const text = `${FAILURES[task]} ${storage.address}: ${oneLine(messageOf(error))}`;
-      this.#problems.set(task, text);
-      const kind = `${task} ${Object(error).code}`;
-      if (environment.now() < (this.#loggedAtMs.get(kind) ?? -Infinity) + LOG_AGAIN_MS)
-        return false;
-      this.#loggedAtMs.set(kind, environment.now());
-      const savedAt = this.status()?.savedAt;
-      const age = savedAt && `. The last backup is ${ageText(dateOf(this.#context) - savedAt)} old`;
-      environment.log('error', `${text}${age || ''}. This process keeps trying`);
-      return false;
-    }
-  };
+  #ageNote(): string {
+    const savedAt = this.status()?.savedAt;
+    return savedAt ? `. The last backup is ${ageText(dateOf(this.#context) - savedAt)} old` : '';
+  }
 }

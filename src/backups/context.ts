@@ -1,8 +1,10 @@
 /** What the parts of this module share. */
+import { HoldfastError } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import { onAbort } from '../system/index.ts';
-import type { Ownership } from './ownership.ts';
-import type { TimedStorage } from './timed-storage.ts';
+import type { Problems } from './problems.ts';
+import type { BackupStorage } from './storage.ts';
+import { TimedStorage } from './timed-storage.ts';
 
 export interface BackupSettings {
   readonly clusterName: string;
@@ -10,23 +12,56 @@ export interface BackupSettings {
   readonly host: string;
   /** Whether the storage is the user's own, which no suite has tested. */
   readonly isCustom?: boolean;
+  /** The identifiers of this process's secrets. */
+  readonly secrets?: readonly string[];
+  /** See the option. */
+  readonly adopts?: string | undefined;
+  /** Whether this is a service with the defaults for development. */
+  readonly isDevelopment?: boolean;
   readonly everyMs: number;
   /** See `maxBackupGrowthBytes`. */
   readonly maxGrowthBytes: number;
 }
 
-export type Task = 'access' | 'save' | 'thin';
-
-export interface BackupContext extends BackupSettings {
+export interface BackupContext extends BackupSettings, Pick<Problems, 'attempt' | 'report'> {
   readonly environment: Environment;
   readonly storage: TimedStorage;
-  readonly ownership: Ownership;
-  /** Resolves to whether `work` has succeeded. The log and the status report a failure. */
-  readonly attempt: (
-    task: Task,
-    signal: AbortSignal,
-    work: () => Promise<unknown>,
-  ) => Promise<boolean>;
+  /** Aborts when the process is done with the storage. */
+  readonly closed: AbortSignal;
+}
+
+export function contextOf(
+  given: BackupStorage,
+  settings: BackupSettings,
+  environment: Environment,
+  { attempt, report }: Problems,
+  closed: AbortSignal,
+): BackupContext {
+  const storage = new TimedStorage(given, environment);
+  return { ...settings, environment, storage, attempt, report, closed };
+}
+
+/** @throws HoldfastError `configuration-mismatch` for the name of another service */
+export function checkName({ clusterName }: BackupContext, name: string): void {
+  if (name === '' || name === clusterName) return;
+  const text = `it has the backups of '${name}', and this is '${clusterName}'`;
+  throw new HoldfastError('configuration-mismatch', `${text}: give each its own address`);
+}
+
+/** Runs `work` with a signal that aborts when it has settled, or with any of the given ones. */
+export async function within<T>(
+  signals: readonly AbortSignal[],
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const own = new AbortController();
+  for (const signal of signals) signal.throwIfAborted();
+  const listeners = signals.map((signal) => onAbort(signal, () => own.abort(signal.reason)));
+  try {
+    return await work(own.signal);
+  } finally {
+    for (const remove of listeners) remove();
+    own.abort();
+  }
 }
 
 export function dateOf({ environment }: BackupContext): number {

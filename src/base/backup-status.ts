@@ -10,6 +10,13 @@ export interface BackupStatus {
   readonly problem: string;
   /** Names another cluster that owns the storage; '' if there is none. */
   readonly otherCluster: string;
+  /** The newest file with the state of a cluster that had to yield; absent if there is none. */
+  readonly yielded?: string;
+}
+
+export function yieldedText(file: string): string {
+  const remedy = 'See "Two clusters" in docs/operators/how-to/backup.md';
+  return `${file} has the state of a cluster whose last writes the backups may lack. ${remedy}`;
 }
 
 /** Returns a rounded age for people, such as `42 s` or `3 h`. */

@@ -1,21 +1,41 @@
-/** Finds and reads automatic backups for the command snapshot. It never writes to a storage. */
+/** Automatic backups for the command snapshot. Only `revertTo` writes to a storage. */
 import { stat } from 'node:fs/promises';
-import { catalogOf, type BackupFile, type BackupStorage } from '../backups/index.ts';
+import { hostname } from 'node:os';
+import { catalogOf, revert, type BackupStorage, type Catalog } from '../backups/index.ts';
 import { HoldfastError, messageOf, NewerFormatError, oneLine } from '../base/index.ts';
 import { inspectBackup, type BackupReport, type BackupSource } from '../client/index.ts';
 import { checkBackupOptions } from '../embed/backup-options.ts';
 import { storageAt } from '../embed/open-backups.ts';
+import { NodeLogger, systemEnvironment } from '../node/index.ts';
 
 const STALL_MS = 30_000;
 
-export async function backupsAt(address: string): Promise<readonly BackupFile[]> {
+export async function catalogAt(address: string): Promise<Catalog> {
   checkBackupOptions({ backups: address });
   const storage = await storageAt(address);
   const files = await storage.list(AbortSignal.timeout(STALL_MS)).catch((cause: unknown) => {
     const text = `cannot list the backups in ${storage.address}: ${messageOf(cause)}`;
     throw new HoldfastError('invalid-argument', text, { cause });
   });
-  return catalogOf(files).backups;
+  return catalogOf(files);
+}
+
+/** Makes this file the newest backup. Resolves to its report, and the former newest one's name. */
+export async function revertTo(
+  address: string,
+  name: string,
+): Promise<{ readonly report: BackupReport; readonly former: string | undefined }> {
+  const { backups, yielded } = await catalogAt(address);
+  const storage = await storageAt(address);
+  if (![...backups, ...yielded].some((file) => file.name === name)) {
+    const remedy = '"holdfast snapshot list" shows their names';
+    throw new HoldfastError('invalid-argument', `${storage.address} has no such backup: ${remedy}`);
+  }
+  const report = await inspectBackup(read(storage, name));
+  const log = (_level: string, line: string): void => void process.stderr.write(`${line}\n`);
+  const environment = systemEnvironment(new NodeLogger({ log, logLevel: 'warn' }));
+  const former = await revert(storage, { ...report, name, host: hostname() }, environment);
+  return { report, former };
 }
 
 /** Resolves a file, ADDRESS/NAME, or ADDRESS: its newest good backup, with the check's report. */
@@ -24,7 +44,7 @@ export async function findBackup(given: string): Promise<[BackupSource, BackupRe
   if (folder && file) return [read(await storageAt(folder), file)];
   const isDirectory = (await stat(given).catch(() => undefined))?.isDirectory();
   if (!isDirectory && !given.startsWith('s3://')) return [given];
-  const [storage, backups] = [await storageAt(given), await backupsAt(given)];
+  const [storage, { backups }] = [await storageAt(given), await catalogAt(given)];
   for (const { name } of backups) {
     try {
       const report = await inspectBackup(read(storage, name));

@@ -16,6 +16,11 @@ export interface AutoBackupOptions {
    * saved more rarely.
    */
   readonly backupInterval?: Duration | undefined;
+  /**
+   * Lets this cluster take over backups whose secret is lost. The value is that secret's
+   * identifier, which the start's error prints.
+   */
+  readonly adopts?: string | undefined;
 }
 
 const METHODS = ['list', 'read', 'write', 'create', 'delete'] as const;
@@ -24,7 +29,12 @@ const METHODS = ['list', 'read', 'write', 'create', 'delete'] as const;
  * Returns the interval in ms.
  * @throws HoldfastError `invalid-argument`
  */
-export function checkBackupOptions({ backups, backupInterval = '1m' }: AutoBackupOptions): number {
+export function checkBackupOptions(options: AutoBackupOptions): number {
+  const { backups, backupInterval = '1m', adopts } = options;
+  if (adopts !== undefined && !(typeof adopts === 'string' && /^[\da-f]{16}$/.test(adopts))) {
+    const rule = "adopts must be the 16 hex digits from the start's error, and not a secret";
+    throw new HoldfastError('invalid-argument', rule);
+  }
   const isValid =
     typeof backups === 'string'
       ? /^s3:\/\/[^/@]+(\/|$)/.test(backups) || !/^([a-z\d+]{2,}:|\s*$)/i.test(backups)

@@ -146,6 +146,7 @@ const ofRegistry = {
   machines: true,
   audit: true,
   backups: true,
+  adopts: true,
   backupInterval: true,
   etcd: true,
   etcdVersion: true,

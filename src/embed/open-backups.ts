@@ -7,6 +7,7 @@ import type { Environment } from '../node/index.ts';
 import { emptyRegistry } from '../server/index.ts';
 import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { checkPath } from '../system/typed-path.ts';
+import { secretIdentifiers } from '../wire/index.ts';
 import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
 import { onDemand } from './on-demand.ts';
 
@@ -20,9 +21,10 @@ export async function storageAt(address: string): Promise<BackupStorage> {
 
 /** Resolves to undefined without the option. The caller closes the result. */
 export async function openBackups(
-  options: AutoBackupOptions,
+  options: AutoBackupOptions & { readonly secret?: unknown },
   node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
   environment: Environment,
+  isDevelopment = false,
 ): Promise<AutoBackups | undefined> {
   const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
   if (backups === undefined) return undefined;
@@ -32,6 +34,9 @@ export async function openBackups(
   const settings = {
     clusterName: node.clusterName,
     host: hostname(),
+    secrets: secretIdentifiers(options.secret),
+    adopts: options.adopts,
+    isDevelopment,
     everyMs,
     maxGrowthBytes,
     isCustom: typeof backups !== 'string',

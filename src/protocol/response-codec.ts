@@ -267,11 +267,14 @@ function writeStatusExtensions(writer: ByteWriter, status: StatusReport): void {
   const { address, problem, otherCluster, savedAt, lagMs } = status.backups;
   writer.text(address).text(problem).text(otherCluster);
   writer.varint(Math.floor(savedAt)).varint(Math.floor(lagMs));
+  writer.text(status.backups.yielded ?? '');
 }
 
 function readBackups(reader: ByteReader): BackupStatus {
   const texts = { address: line(reader), problem: line(reader), otherCluster: line(reader) };
-  return { ...texts, savedAt: reader.varint(), lagMs: reader.varint() };
+  const status = { ...texts, savedAt: reader.varint(), lagMs: reader.varint() };
+  const yielded = reader.remaining === 0 ? '' : line(reader);
+  return yielded === '' ? status : { ...status, yielded };
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {

@@ -24,6 +24,8 @@ export interface AffiliationParts {
   readonly slot: NodeSlot;
   readonly search: Search;
   readonly notices: Notices;
+  /** Whether the replica has backups, whose gate then decides when its data are out of date. */
+  readonly hasGate?: boolean;
   /** Ends the replica, and marks its store as out of date. */
   readonly superseded: (by: OutdatedBy, reason: string) => void;
 }
@@ -39,6 +41,7 @@ export class Affiliation {
   boundId: string;
   /** Defined while the store has data, but no node has started on it yet. */
   #surveysUntilMs: number | undefined;
+  #formerId: string;
   #rival = { id: '', sinceMs: 0 };
 
   constructor(parts: AffiliationParts) {
@@ -47,7 +50,8 @@ export class Affiliation {
     this.startId = `${date}-${environment.newId()}`;
     this.#parts = parts;
     this.boundId = settings.storedClusterId;
-    const surveyMs = this.mayRecover ? CAREFUL_SURVEY_MS : SURVEY_MS;
+    this.#formerId = settings.formerClusterId ?? '';
+    const surveyMs = this.mayRecover && parts.hasGate !== true ? CAREFUL_SURVEY_MS : SURVEY_MS;
     if (this.boundId !== '') this.#surveysUntilMs = environment.now() + surveyMs;
   }
 
@@ -61,7 +65,7 @@ export class Affiliation {
    * join any cluster that a new replica would.
    */
   get knownId(): string {
-    return this.clusterId || (this.#parts.settings.formerClusterId ?? '');
+    return this.clusterId || this.#formerId;
   }
 
   get hasCluster(): boolean {
@@ -101,9 +105,9 @@ export class Affiliation {
   }
 
   /**
-   * Resumes on the store once the discovered replicas have responded. Until then, one of them may
+   * A node resumes on the store only once the discovered replicas have responded: one of them may
    * belong to a restore of this cluster, or run on a copy of this store.
-   * @returns what it still waits for; undefined once the node has started
+   * @returns what it still waits for; undefined if nothing
    */
   survey(): Wait | undefined {
     const { environment, search } = this.#parts;
@@ -121,13 +125,11 @@ export class Affiliation {
     const hasList = this.mayRecover ? !('reason' in discovered) && discovered.length > 0 : hasTried;
     const isComplete = hasList && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
-    if (!isOver) return { type: 'surveying' };
-    this.resume();
-    return undefined;
+    return isOver ? undefined : { type: 'surveying' };
   }
 
   resume(): void {
-    if (!this.isSurveying) return;
+    if (!this.isSurveying || this.#parts.slot.isChanging) return;
     this.#surveysUntilMs = undefined;
     this.#parts.slot.start({ type: 'resume' });
   }
@@ -168,6 +170,22 @@ export class Affiliation {
     this.boundId = '';
     const text = `${why}: this replica replaces the cluster ${clusterId} by one with its own data`;
     environment.log('warn', `${text}. Writes that only lost voters had are gone`);
+  }
+
+  /** Makes this replica, which is one of two voters, the only one. */
+  continueAlone(leastTerm: number): void {
+    if (!this.#parts.slot.rewrite({ type: 'soleVoter', leastTerm })) return;
+    const text =
+      'the other voter is gone for good. This replica has all its writes, and continues as the ' +
+      'only voter. Start another replica for redundancy';
+    this.#parts.environment.log('warn', text);
+  }
+
+  /** Call it when the store is emptied. With '', the replica is like a new one. */
+  rebind(clusterId: string): void {
+    this.#surveysUntilMs = undefined;
+    this.#formerId = '';
+    this.boundId = clusterId;
   }
 
   #relation(response: OfferResponse): Relation {
@@ -224,15 +242,15 @@ export class Affiliation {
    * several may have passed since this store was last used.
    */
   #yieldTo({ address, clusterId }: OfferResponse): void {
-    const { environment, slot, superseded } = this.#parts;
+    const { environment, slot, superseded, hasGate } = this.#parts;
+    if (this.hasData && hasGate === true) return;
     const own = `this replica's cluster ${this.clusterId}`;
     const text = `the cluster ${clusterId} at ${address} has replaced ${own}`;
     const isGivenUp =
       wasRecoveredFrom(clusterId, this.clusterId) || (this.mayRecover && isRecovered(clusterId));
     if (this.hasData && !isGivenUp) return superseded('wrong-cluster', text);
     if (!slot.discard()) return;
-    this.#surveysUntilMs = undefined;
-    this.boundId = clusterId;
+    this.rebind(clusterId);
     environment.log('warn', `${text}: this replica empties its store, and joins the new cluster`);
   }
 }

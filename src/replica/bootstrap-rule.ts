@@ -70,14 +70,18 @@ export function bootstrapBlocker(view: BootstrapView): Wait | undefined {
 
 /** Returns why this replica cannot be sure that it knows all others; undefined if it can. */
 export function evidenceGap(view: BootstrapView): Wait | undefined {
-  const { id, address, discovered, neighbors } = view;
-  const gap = silence(view);
-  if (gap !== undefined || 'reason' in discovered) return gap;
+  return (
+    silence(view) ?? (isListed(view) ? undefined : { type: 'unlisted', address: view.address })
+  );
+}
+
+export function isListed({ id, address, discovered, neighbors }: BootstrapView): boolean {
+  if ('reason' in discovered) return false;
   // Discovery may list this replica under another address, which then responds with this id.
   const aliases = neighbors.filter((one) => responseOf(one)?.id === id);
-  const own = [address, ...aliases.map((alias) => alias.address)];
-  if (!own.some((one) => discovered.includes(one))) return { type: 'unlisted', address };
-  return undefined;
+  return [address, ...aliases.map((alias) => alias.address)].some((one) =>
+    discovered.includes(one),
+  );
 }
 
 /** Returns the wait for the replicas that `expect` demands; undefined if they run. */
@@ -86,7 +90,7 @@ export function shortfall({ id, neighbors, expected = 1 }: BootstrapView): Wait 
   return running < expected ? { type: 'too-few', running, expected } : undefined;
 }
 
-function silence(view: BootstrapView): Wait | undefined {
+export function silence(view: BootstrapView): Wait | undefined {
   const { discovered, neighbors, expected, vacantAfterMs = Infinity, nowMs, slackMs = 0 } = view;
   if ('reason' in discovered) return { type: 'discovery-fails', reason: discovered.reason };
   const silent = neighbors.flatMap((neighbor): Silent[] => {

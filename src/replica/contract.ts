@@ -1,7 +1,9 @@
 /** The dependencies of a replica, so that a simulation can provide them. */
 import type { BackupStatus } from '../base/index.ts';
 import type { Environment, JoinedCluster, OutdatedBy, RaftNode, Survivor } from '../node/index.ts';
+import type { NodeId } from '../raft/index.ts';
 import type { Offer, OfferResult } from '../transport/index.ts';
+import type { GatedHost, GateView, LogPosition, Verdict, Yield } from './gate-view.ts';
 
 export interface ReplicaSettings {
   readonly id: string;
@@ -16,6 +18,11 @@ export interface ReplicaSettings {
   readonly storedClusterId: string;
   /** See `StoredMember`. */
   readonly soleVoterUpTo?: number | undefined;
+  readonly storedLog?: LogPosition | undefined;
+  /** Whether only the holders of this service's secret can connect. */
+  readonly hasSecret?: boolean;
+  /** Whether the option `advertise` names its address. */
+  readonly isAdvertised?: boolean;
   /** The cluster in which the replica was a spare before its start; absent or '' for none. */
   readonly formerClusterId?: string;
   /** Whether the store is never used again once the replica has lost its address. */
@@ -48,7 +55,9 @@ export type StoreEdit =
   /** Keeps any node from starting on the store again. */
   | { readonly type: 'outdated'; readonly by: OutdatedBy }
   /** Makes this replica the only voter, if it still is one of two. */
-  | { readonly type: 'soleVoter' }
+  | { readonly type: 'soleVoter'; readonly leastTerm: number }
+  /** Saves the data beside the backups, and rejects unless the store may be emptied then. */
+  | Yield
   /** Begins a successor of this cluster, with the store's data if it has any. */
   | { readonly type: 'recover'; readonly clusterId: string; readonly hasData: boolean };
 
@@ -68,28 +77,44 @@ export interface HostedNode {
   stop(isRemoved: boolean): Promise<void>;
 }
 
-/** The end of a survivor's log. */
-export interface LogPosition {
+/** The state at the end of a store's log. */
+export interface StoredState {
+  readonly machine: Survivor['machine'];
   readonly clusterId: string;
-  readonly term: number;
+  readonly node: NodeId;
   readonly index: number;
 }
 
 /** The automatic backups of a replica: see `src/backups`. */
 export interface ReplicaBackups {
-  /** Whether a new cluster would begin with data, as far as `bootstrapBlocker` has found out. */
+  /** Whether the storage had a backup at the last look. */
   readonly hasBackup: boolean;
+  /** The highest record at the last look. */
+  readonly owner: { readonly clusterId: string; readonly members: readonly string[] } | undefined;
+  /** False while this replica's node, whenever it leads, rejects writes until the gate agrees. */
+  readonly isAdmitted: boolean;
+  admit(isAdmitted: boolean): void;
+  guard(host: GatedHost): void;
   /**
-   * Returns why this replica may not bootstrap: '' while it has only yet to claim the storage, and
-   * undefined once it has. Call it repeatedly.
-   * @param isDue whether nothing else prevents a bootstrap, so that it should claim
+   * Resolves once the gate has decided. A claim that has won is renewed until the node leads, or
+   * until `abandonClaim`.
+   * @param waits gets the reason of a wait; '' if that is about the peers
    */
-  bootstrapBlocker(isDue: boolean, id: string): string | undefined;
+  pass(
+    view: () => GateView,
+    waits: (reason: string) => void,
+    signal: AbortSignal,
+  ): Promise<Verdict>;
+  abandonClaim(): void;
+  /** Notices at once that the node has begun or ceased to lead. */
+  followRole(): void;
+  /** Saves the state of a cluster that must yield, and resolves to the file's address. */
+  saveYielded(state: StoredState): Promise<string>;
   /** Loads the newest backup, if that has more than a survivor, which may have no data. */
   newerThan(
     own: LogPosition | undefined,
   ): Promise<{ machine: Survivor['machine']; file: { readonly index: number } } | undefined>;
-  /** Makes this replica's node reject writes whenever it leads, or accept them again. */
+  /** Makes this replica's node reject writes whenever it leads, or sends it back to the gate. */
   seal(isSealed: boolean): void;
   /** Saves the state of a sealed node. It retries until the signal aborts, and then rejects. */
   saveLast(isFinal: boolean, signal: AbortSignal): Promise<void>;

@@ -1,16 +1,20 @@
+import { HoldfastError } from '../base/index.ts';
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, Survivor } from '../node/index.ts';
 import { isSeed, restoreFrom } from '../node/index.ts';
 import type { ReplicaBackups, StoreEdit } from './contract.ts';
+import type { Yield } from './gate-view.ts';
 import { partnersOf } from './recovery-rule.ts';
-import { markAsSpare, membershipsOf } from './stored-member.ts';
+import { endOf, markAsSpare, membershipsOf } from './stored-member.ts';
 
 /** The replica that owns a store. */
 export interface StoreOwner {
   readonly id: string;
   readonly address: string;
   readonly clusterName: string;
+  /** Names the store in messages. */
+  readonly place?: string;
   readonly skipEntries?: readonly string[] | undefined;
   readonly backups?: ReplicaBackups | undefined;
   /** Returns an empty state machine of the kind that the replica's nodes run. */
@@ -64,19 +68,39 @@ export class IdleStore {
     if (edit.type === 'spare') return await markAsSpare(store, edit.clusterId);
     if (edit.type === 'outdated') return await markOutdated(store, edit.by);
     if (edit.type === 'recover') return await this.#recover(recovered, edit.clusterId, owner);
+    if (edit.type === 'yield') return await this.#yield(recovered, edit, owner);
     const id = owner.id as NodeId;
     const membership = membershipsOf(recovered).at(-1);
     // Check again: the node may have received entries while it was stopping.
     if (membership === undefined || partnersOf(membership, id, recovered.storeId).length === 0)
       return;
-    await becomeSoleVoter(store, recovered, { id, membership }, this.#environment);
+    const { leastTerm } = edit;
+    await becomeSoleVoter(store, recovered, { id, membership, leastTerm }, this.#environment);
+  }
+
+  async #yield(recovered: RecoveredLog, verdict: Yield, owner: StoreOwner): Promise<void> {
+    const { id, backups, place = "this replica's store" } = owner;
+    const membership = membershipsOf(recovered).at(-1);
+    if (membership === undefined) return;
+    let text = `${place} is out of date, since the backups have gone on without it`;
+    if (verdict.saves) {
+      const machine = await this.#load(membership, owner);
+      const position = { clusterId: membership.clusterId, index: recovered.lastIndex };
+      const file = await backups!.saveYielded({ machine, node: id as NodeId, ...position });
+      text += `. Its state is saved as ${file}`;
+    }
+    if (verdict.discards) return this.#environment.log('warn', `${text}. The store is emptied`);
+    const remedy =
+      'If another service or directory has the same `backups`, give each its own. Otherwise move ' +
+      'this store away, to go on with the newer data. See "Two clusters" in ' +
+      'docs/operators/how-to/backup.md';
+    throw new HoldfastError('wrong-cluster', `${text}. ${remedy}`);
   }
 
   async #recover(recovered: RecoveredLog, clusterId: string, owner: StoreOwner): Promise<void> {
     const membership = membershipsOf(recovered).at(-1);
-    const term = recovered.termRuns.at(-1)?.term ?? recovered.snapshot?.term ?? 0;
     const hasLog = membership !== undefined && !isSeed(membership);
-    const position = hasLog ? { clusterId, term, index: recovered.lastIndex } : undefined;
+    const position = hasLog ? endOf(recovered, clusterId) : undefined;
     const backup = await owner.backups?.newerThan(position);
     const machine = backup?.machine ?? (await this.#load(membership, owner));
     const lastIndex = Math.max(recovered.lastIndex, backup?.file.index ?? 0);

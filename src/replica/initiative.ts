@@ -1,4 +1,7 @@
-/** What a replica does by itself while it has no leader: it bootstraps or recovers a cluster. */
+/**
+ * What a replica does by itself while it has no leader: it bootstraps or recovers a cluster. With
+ * backups it only reports what it has found, and the gate decides.
+ */
 import type { Environment, NodeId } from '../node/index.ts';
 import type { OfferResponse, Stance } from '../transport/index.ts';
 import type { Affiliation } from './affiliation.ts';
@@ -9,6 +12,7 @@ import { Absence, Abstention } from './doubts.ts';
 import type { Search } from './leader-search.ts';
 import { isVacant } from './neighbors.ts';
 import type { NodeSlot } from './node-slot.ts';
+import type { Passage } from './passage.ts';
 import { named, type Outage, type Wait } from './readiness.ts';
 import { partnersOf, recoveryBlocker, survivorGap } from './recovery-rule.ts';
 
@@ -26,6 +30,7 @@ export interface InitiativeParts {
   readonly search: Search;
   readonly cluster: Affiliation;
   readonly backups: ReplicaBackups | undefined;
+  readonly passage: Passage | undefined;
 }
 
 export class Initiative {
@@ -73,9 +78,10 @@ export class Initiative {
 
   /**
    * Returns what the replica waits for.
+   * @param own what it responds to the others
    * @param isAlone whether it is certain that no other replica runs
    */
-  bootstrapIfDue(isAlone: boolean): Wait {
+  bootstrapIfDue(own: OfferResponse, isAlone: boolean): Wait {
     const view = { ...this.#view(), slackMs: slackMsOf(this.#parts.settings.electionTimeoutMs) };
     this.#noteGap(evidenceGap(view));
     const blocker = bootstrapBlocker(view) ?? this.#ownBlocker();
@@ -83,20 +89,20 @@ export class Initiative {
     // other at once.
     const isCertain = view.expected !== undefined || isAlone;
     const isDue = this.#isUnblocked(blocker, isCertain ? 0 : SETTLE_MS + view.slackMs);
-    const reason = this.#parts.backups?.bootstrapBlocker(isDue, view.id);
-    const isMinor = blocker?.type === 'yields' || blocker?.type === 'may-not-create';
-    if (reason && (blocker === undefined || isMinor)) return { type: 'backups', reason };
-    if (isDue && reason === undefined) {
+    const wait = blocker ?? { type: 'bootstrapping' };
+    const findings = { view, own, wait, isDue, isAble: true, isHalf: false };
+    if (this.#parts.passage !== undefined) return this.#parts.passage.withoutLeader(findings);
+    if (isDue) {
       this.#unblockedSinceMs = Infinity;
       this.#parts.slot.start({ type: 'bootstrap' });
       this.#warnOfVacancies(view);
     }
-    return blocker ?? { type: 'bootstrapping' };
+    return wait;
   }
 
   /** Returns what the replica waits for. `response` is what it responds to the others. */
   recoverIfDue(response: OfferResponse, isStaying: boolean): Wait {
-    const { slot, search, cluster } = this.#parts;
+    const { slot, search, cluster, passage } = this.#parts;
     const { clusterId } = response;
     if (this.#isOvertaken(clusterId)) this.#absence.doubt(this.#nowMs);
     const own = { ...response, ...this.intent() };
@@ -112,27 +118,33 @@ export class Initiative {
     // One that has neither data nor served will forget its cluster, and may bootstrap then.
     const isInvolved = cluster.hasData || cluster.boundId !== '' || slot.raft === undefined;
     const isAble = isStaying && isInvolved && slot.raft?.hasStoreFailed !== true;
-    if (isAble) this.#noteGap(survivorGap(view));
+    const gap = survivorGap(view);
+    // At the gate, a silent address holds all survivors up alike.
+    if (isAble) this.#noteGap(passage && gap?.type === 'silent' ? undefined : gap);
     else this.#abstention.hindered(view.nowMs, OWN_FAULT_MS);
     const outage = recoveryBlocker(view);
     const blocker = outage ? leaderless(outage) : this.#ownBlocker(isAble);
     // A recovery by a spare keeps nothing, and the members that return would give up their data.
     const patienceMs = cluster.hasData ? 0 : Math.min(view.vacantAfterMs ?? 0, RESTART_MS);
     const forMs = view.nowMs - this.#ledAtMs < patienceMs ? Infinity : SETTLE_MS;
-    if (this.#isUnblocked(blocker, forMs)) this.#goOnAlone(own.stance);
-    return blocker ?? leaderless({ type: 'recovers', address: own.address });
+    const isDue = this.#isUnblocked(blocker, forMs);
+    const wait = blocker ?? leaderless({ type: 'recovers', address: own.address });
+    if (passage !== undefined && isStaying) {
+      // A record of this release would show if the other voter had gone on.
+      const isRecorded = (this.#parts.backups?.owner?.members.length ?? 0) > 0;
+      const isHalf = isRecorded ? this.#isHalf : own.stance === 'continues';
+      return passage.withoutLeader({ view, own, wait, isDue, isAble, isHalf });
+    }
+    if (isDue) this.#goOnAlone(own.stance);
+    return wait;
   }
 
   /** @param stance that for which the survivors have chosen this replica */
   #goOnAlone(stance: Stance | undefined): void {
-    const { slot, cluster, environment } = this.#parts;
+    const { cluster } = this.#parts;
     this.#unblockedSinceMs = Infinity;
-    if (stance === 'recovers') return cluster.recover('a majority of the voters is gone');
-    if (!slot.rewrite({ type: 'soleVoter' })) return;
-    const text =
-      'the other voter is gone for good. This replica has all its writes, and continues as the ' +
-      'only voter. Start another replica for redundancy';
-    environment.log('warn', text);
+    if (stance === 'recovers') cluster.recover('a majority of the voters is gone');
+    else cluster.continueAlone(0);
   }
 
   /** Names the addresses that a bootstrap has taken for vacant, if that may be wrong. */
@@ -151,13 +163,17 @@ export class Initiative {
     this.#parts.environment.log('warn', text);
   }
 
-  #stance(): Stance {
-    const { settings, slot, cluster } = this.#parts;
+  /** Whether it is one of two voters, with ephemeral stores. */
+  get #isHalf(): boolean {
+    const { settings, slot } = this.#parts;
     const { membership, storeId = '' } = slot.status() ?? {};
-    const mayContinue = settings.isEphemeral === true && !this.#absence.isInDoubt && membership;
-    const partners = mayContinue ? partnersOf(membership, settings.id as NodeId, storeId) : [];
-    if (partners.length > 0) return 'continues';
-    return cluster.mayRecover ? 'recovers' : 'manual';
+    if (settings.isEphemeral !== true || membership === undefined) return false;
+    return partnersOf(membership, settings.id as NodeId, storeId).length > 0;
+  }
+
+  #stance(): Stance {
+    if (this.#isHalf && !this.#absence.isInDoubt) return 'continues';
+    return this.#parts.cluster.mayRecover ? 'recovers' : 'manual';
   }
 
   /** An entry of a term that this node has not seen shows that others have gone on without it. */

@@ -39,6 +39,8 @@ export class Search {
   readonly listing: Listing;
   /** The address of the leader, while it responds as the leader. */
   leader: string | undefined;
+  /** The addresses in the record of the backups. They count as listed, for joining. */
+  recorded: readonly string[] = [];
   readonly #settings: ReplicaSettings;
   readonly #host: ReplicaHost;
   readonly #hooks: SearchHooks;
@@ -75,7 +77,7 @@ export class Search {
     const isSure = this.#settings.fixedList !== undefined || clusterId === this.#placedIn;
     if (isSure || this.#hooks.offer().uptimeMs > STALE_MS) return true;
     const counted = this.neighbors.all().filter((one) => {
-      return this.listing.has(one.address) && (!one.result || responseOf(one)?.clusterId);
+      return this.#has(one.address) && (!one.result || responseOf(one)?.clusterId);
     });
     const its = counted.filter((one) => responseOf(one)?.clusterId === clusterId);
     return 2 * its.length > counted.length;
@@ -85,10 +87,14 @@ export class Search {
   listsResponder(test: (response: OfferResponse) => boolean, sinceMs?: number): boolean {
     return this.neighbors.all().some((neighbor) => {
       const response = responseOf(neighbor);
-      return (
-        response !== undefined && test(response) && this.listing.has(neighbor.address, sinceMs)
-      );
+      if (response === undefined || !test(response)) return false;
+      const { address } = neighbor;
+      return sinceMs === undefined ? this.#has(address) : this.listing.has(address, sinceMs);
     });
+  }
+
+  #has(address: string): boolean {
+    return this.listing.has(address) || this.recorded.includes(address);
   }
 
   /**
@@ -133,6 +139,7 @@ export class Search {
       this.#askEach(({ address }) => members.includes(address), ASK_MS);
     } else {
       this.listing.refresh(DISCOVER_MS);
+      for (const address of this.recorded) this.neighbors.heard(address, nowMs);
       const pauseMs = Math.max(ASK_MS, ASK_MS_PER_ADDRESS * this.neighbors.all().length);
       this.#askEach(() => true, pauseMs);
     }
@@ -179,7 +186,9 @@ export class Search {
 
   #listed(neighbor: Neighbor): Listed {
     const { clusterId = '' } = responseOf(neighbor) ?? {};
-    if (this.#settings.fixedList === undefined) return this.mayJoin(clusterId) ? 'yes' : 'no';
+    const { fixedList, hasSecret } = this.#settings;
+    const listed = hasSecret === true ? 'fixed' : 'yes';
+    if (fixedList === undefined) return this.mayJoin(clusterId) ? listed : 'no';
     return this.listing.has(neighbor.address) || this.mayJoin(clusterId) ? 'fixed' : 'no';
   }
 

@@ -1,6 +1,7 @@
 import { messageOf } from '../base/index.ts';
 import type { NodeStatus, RaftNode } from '../node/index.ts';
 import type { HostedNode, NodeStart, ReplicaHost, StoreEdit } from './contract.ts';
+import type { Yield } from './gate-view.ts';
 
 /**
  * Holds the node that a replica runs while it is a member. Starts, stops and changes of the store
@@ -27,6 +28,10 @@ export class NodeSlot {
   /** No node runs, and the store is empty. */
   get isEmpty(): boolean {
     return this.#node === undefined && this.#changing === undefined;
+  }
+
+  get isChanging(): boolean {
+    return this.#changing !== undefined;
   }
 
   get raft(): RaftNode | undefined {
@@ -104,21 +109,32 @@ export class NodeSlot {
    * nothing, while another change is in progress.
    */
   rewrite(edit: StoreEdit): boolean {
+    return this.#edit(edit, () => this.start({ type: 'resume' }));
+  }
+
+  /** Like `rewrite`, but it empties the store after the edit, and starts no node. */
+  giveUp(verdict: Yield, done: () => void): void {
+    this.#edit(verdict, done);
+  }
+
+  #edit(edit: StoreEdit, done: () => void): boolean {
     if (this.#changing !== undefined || this.#closing) return false;
     const node = this.#node;
     this.#node = undefined;
     this.#isRewriting = true;
     // Nothing may refer to the stopped node during the edit, which loads its state a second time.
     const stopped = node?.stop(true) ?? Promise.resolve();
-    this.#changing = stopped.then(() => this.#rewrite(edit)).catch(this.#failed);
+    this.#changing = stopped.then(() => this.#rewrite(edit, done)).catch(this.#failed);
     return true;
   }
 
-  async #rewrite(edit: StoreEdit): Promise<void> {
+  async #rewrite(edit: StoreEdit, done: () => void): Promise<void> {
     await this.#host.editStore(edit);
+    if (edit.type === 'yield') await this.#host.emptyStore();
+    this.#remembered = '';
     this.#changing = undefined;
     this.#isRewriting = false;
-    this.start({ type: 'resume' });
+    done();
   }
 
   /** Stops the node if one runs, and empties the store whatever it holds. */

@@ -1,6 +1,10 @@
 /** A replica's rate-limited log lines about lasting conditions. */
 import type { Environment, LogLevel } from '../node/index.ts';
 
+export const NO_FINAL_BACKUP: string =
+  'all replicas stop, but no final backup was saved in time: the writes since the last backup ' +
+  'are lost, unless their stores are on disks that stay. Check the storage of backups, close it ' +
+  'only in `afterShutdown`, or raise handOver';
 const KEEPS_TRYING = 'This replica keeps trying; see docs/operators/runbooks/lost-replicas.md';
 
 /** How long a replica is not ready before it logs a warning. An ordinary start takes less. */
@@ -74,11 +78,7 @@ export class Notices {
   }
 
   finalBackupFailed(): void {
-    const line =
-      'all replicas stop, but no final backup was saved in time: only their stores have the ' +
-      'writes since the last backup. Check the storage of backups, close it only in ' +
-      '`afterShutdown`, or raise handOver';
-    this.#environment.log('error', line);
+    this.#environment.log('error', NO_FINAL_BACKUP);
   }
 
   repeat(level: LogLevel, line: string): void {

@@ -2,13 +2,7 @@
  * One of many identical processes. It finds its cluster or bootstraps one, offers itself to the
  * leader, and runs a node while the leader wants it as a member.
  */
-import {
-  HoldfastError,
-  messageOf,
-  handOverLateMs,
-  recoveryIn,
-  unreachable,
-} from '../base/index.ts';
+import { HoldfastError, messageOf, recoveryIn, unreachable } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
@@ -19,7 +13,9 @@ import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { Initiative } from './initiative.ts';
 import { leaveDecision } from './leave-decision.ts';
 import { NodeSlot } from './node-slot.ts';
-import { Notices } from './notices.ts';
+import { NO_FINAL_BACKUP, Notices } from './notices.ts';
+import { ownOffer } from './own-offer.ts';
+import { Passage } from './passage.ts';
 import { dutyOf, FIRST_PHASE, nextPhase } from './phase.ts';
 import type { HandOver, Phase, ReplicaEvent } from './phase.ts';
 import { waitsFor, type Readiness, type Wait } from './readiness.ts';
@@ -62,7 +58,8 @@ export class Replica {
   readonly #notices: Notices;
   readonly #cluster: Affiliation;
   readonly #initiative: Initiative;
-  /** Undefined without backups. */
+  /** Both are undefined without backups. */
+  readonly #passage: Passage | undefined;
   readonly #closing: Closing | undefined;
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
@@ -92,11 +89,19 @@ export class Replica {
     this.#cluster = new Affiliation({
       ...parts,
       notices: this.#notices,
+      hasGate: backups !== undefined,
       superseded: (by, reason) => {
         this.#end(supersededError(by, reason), true, { type: 'outdated', by });
       },
     });
-    this.#initiative = new Initiative({ ...parts, cluster: this.#cluster, backups });
+    const shared = { ...parts, cluster: this.#cluster };
+    const hooks = {
+      addresses: () => [...new Set([settings.address, ...this.#memberAddresses()])],
+      isReady: () => this.#phase.readiness.type === 'ready',
+      fail: (error: unknown) => this.fail(error),
+    };
+    this.#passage = backups && new Passage({ ...shared, ...hooks, backups });
+    this.#initiative = new Initiative({ ...shared, backups, passage: this.#passage });
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
     });
@@ -152,7 +157,10 @@ export class Replica {
       const known = leader === undefined ? [] : [{ address: leader, silentMs: 0 }];
       if (this.#phase.handOver !== undefined) return { ...response, known, startId: undefined };
       const isAsked = offer.abandon !== '' && offer.abandon === clusterId;
-      if (isAsked && leader === undefined && !this.#hasEnded) this.#cluster.recover(BY_OPERATOR);
+      if (isAsked && leader === undefined && !this.#hasEnded) {
+        this.#host.backups?.admit(false);
+        this.#cluster.recover(BY_OPERATOR);
+      }
       return { ...response, known };
     }
     this.#initiative.responded();
@@ -192,14 +200,23 @@ export class Replica {
       if (listed === 'no') return { known };
       if (!this.#search.listsSender(offer)) return { known, listsSender: false };
     }
+    // A cluster that has not served since its start may yet have to yield.
+    const isUnproven = this.#phase.type === 'waiting' && this.#host.backups?.isAdmitted === false;
+    if (clusterId === '' && isUnproven) return { known };
     this.#closing?.noteOffer(offer);
     const closing = this.#closing?.step;
     // After the final backup, a new replica belongs to the next cluster.
     const isLate = closing === 'saved' && offer.state === 'up';
     const placement = isLate
       ? { ...this.#placement!, waitsFor: 'the cluster has stopped' }
-      : autopilot?.place(offer);
+      : this.#place(offer);
     return { known, placement: placement && closing ? { ...placement, closing } : placement };
+  }
+
+  /** Returns undefined unless this replica leads. */
+  #place(offer: Offer): Placement | undefined {
+    const placement = this.#slot.raft?.autopilot?.place(offer);
+    return placement && (this.#passage?.limit(placement) ?? placement);
   }
 
   /**
@@ -242,6 +259,7 @@ export class Replica {
   #beginHandOver(type: 'announce' | 'leave', forMs: number): boolean {
     const handOver = { sinceMs: this.#host.environment.now(), forMs };
     this.#on({ type, handOver });
+    this.#passage?.withdraw();
     return this.#phase.handOver === handOver;
   }
 
@@ -266,29 +284,10 @@ export class Replica {
   }
 
   #offer(): Offer {
-    const { id, address, zone, versions } = this.#settings;
-    const nowMs = this.#host.environment.now();
-    const { readiness, handOver: leaving } = this.#phase;
-    let state: Offer['state'] = 'up';
-    const { ready, role, leader, unhealthy, catchingUp } = this.#slot.status() ?? {};
-    // A machine holds up only the replica's start, and not that of a node which it starts later.
-    const holdsLog = role !== 'joining' && leader !== undefined && !unhealthy && !catchingUp;
-    if (leaving)
-      state = nowMs - leaving.sinceMs >= handOverLateMs(leaving.forMs) ? 'late' : 'leaving';
-    return {
-      id,
-      address,
-      zone,
-      state,
-      ...(leaving && this.#closing?.offered(leaving)),
-      ...versions,
-      clusterId: this.clusterId,
-      uptimeMs: nowMs - this.#startedAtMs,
-      readyMs: readiness.type === 'ready' ? nowMs - readiness.atMs : undefined,
-      isFilled: ready === true || (readiness.type === 'ready' && holdsLog),
-      hasStoreFailed: this.#slot.raft?.hasStoreFailed,
-      isLeader: role === 'leader',
-    };
+    const { clusterId } = this;
+    const times = { nowMs: this.#host.environment.now(), startedAtMs: this.#startedAtMs };
+    const parts = { phase: this.#phase, slot: this.#slot, closing: this.#closing };
+    return ownOffer(this.#settings, { clusterId, ...times, ...parts });
   }
 
   #tick(): void {
@@ -310,17 +309,25 @@ export class Replica {
   }
 
   #advance(nowMs: number): void {
-    const placement = this.#slot.raft?.autopilot?.place(this.#offer());
+    const placement = this.#place(this.#offer());
     if (placement === undefined) this.#offerToLeader();
     else this.#lead(placement);
-    const survey = this.#cluster.isSurveying ? this.#cluster.survey() : undefined;
+    const survey = this.#cluster.isSurveying ? this.#survey() : undefined;
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
     const sinceMs = this.#leaderlessSinceMs ?? nowMs;
     this.#leaderlessSinceMs = hasLeader ? undefined : sinceMs;
     this.#initiative.tick(hasLeader);
+    this.#passage?.tick(hasLeader);
     const wait = hasLeader ? undefined : (survey ?? this.#actWithoutLeader());
     if (!hasLeader) this.#lacksLeader(wait, nowMs - sinceMs);
     this.#doDuty(wait);
+  }
+
+  #survey(): Wait | undefined {
+    const wait = this.#cluster.survey();
+    if (this.#passage !== undefined) return this.#passage.beforeResuming(wait);
+    if (wait === undefined) this.#cluster.resume();
+    return wait;
   }
 
   #offerToLeader(): void {
@@ -374,6 +381,7 @@ export class Replica {
     }
     this.#cluster.resume();
     this.#closing?.follow(this.#phase.handOver && placement.closing);
+    this.#passage?.follow(placement);
     this.#placed(placement, clusterId);
     return true;
   }
@@ -435,7 +443,8 @@ export class Replica {
     const nowMs = this.#host.environment.now();
     const { boundId, hasData } = this.#cluster;
     const { role, ready } = this.#slot.status() ?? {};
-    const leadsAlone = role === 'leader' && ready === true && this.#isAlone(this.#startedAtMs);
+    const serves = role === 'leader' && ready === true && this.#host.backups?.isAdmitted !== false;
+    const leadsAlone = serves && this.#isAlone(this.#startedAtMs);
     if (leadsAlone || this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
     if (wait !== undefined) {
       this.#report(wait);
@@ -451,7 +460,7 @@ export class Replica {
     if (this.#cluster.hasCluster) return this.#initiative.recoverIfDue(this.#describe(), !handOver);
     if (type !== 'waiting') return undefined;
     this.#placement = undefined;
-    const wait = this.#initiative.bootstrapIfDue(this.#isAlone(-Infinity));
+    const wait = this.#initiative.bootstrapIfDue(this.#describe(), this.#isAlone(-Infinity));
     if (this.#cluster.hasCluster) this.#placedAtMs = this.#host.environment.now();
     return wait;
   }
@@ -468,13 +477,15 @@ export class Replica {
       closing: this.#closing?.view(handOver),
     });
     if (notice !== undefined) this.#notices[notice](handOver.forMs);
-    if (type === 'end') this.#end(undefined);
+    if (notice === 'finalBackupFailed') this.#end(new HoldfastError('timeout', NO_FINAL_BACKUP));
+    else if (type === 'end') this.#end(undefined);
   }
 
   /** @param edit a last change of the store */
   #end(why: HoldfastError | undefined, isRemoved = false, edit?: StoreEdit): void {
     if (this.#hasEnded) return;
     this.#on({ type: 'end' });
+    this.#passage?.withdraw();
     this.#closing?.end();
     this.#cancelTimer();
     const settle = (): void => {

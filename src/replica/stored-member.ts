@@ -17,6 +17,7 @@ import {
   type NodeId,
 } from '../node/index.ts';
 import { decodeMembership, abandonedStoreId, NO_TERM, type Membership } from '../raft/index.ts';
+import type { LogPosition } from './gate-view.ts';
 
 /**
  * The placeholder address in a seed (a new cluster's initial state) that a replica writes for its
@@ -35,6 +36,8 @@ export interface StoredMember {
   readonly formerClusterId: string;
   /** The last log index, if this store's node is the only voter, and would lead at once. */
   readonly soleVoterUpTo?: number | undefined;
+  /** Absent for a store without data. */
+  readonly log?: LogPosition;
 }
 
 /**
@@ -60,7 +63,8 @@ export async function readStoredMember(
     const own = members.findLast(([, { storeId }]) => storeIds.includes(storeId));
     const isSole = [...newest.voters, ...newest.outgoing].every((voter) => voter === own?.[0]);
     const soleVoterUpTo = isSole ? recovered.lastIndex : undefined;
-    return { clusterId: newest.clusterId, id: own?.[0], formerClusterId: '', soleVoterUpTo };
+    const log = endOf(recovered, newest.clusterId);
+    return { clusterId: log.clusterId, id: own?.[0], formerClusterId: '', soleVoterUpTo, log };
   }
   const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
   if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {
@@ -72,6 +76,13 @@ export async function readStoredMember(
   const vote = recovered.metadata.votedFor ?? '';
   const formerClusterId = vote.startsWith(SPARE_MARK) ? vote.slice(SPARE_MARK.length) : '';
   return { clusterId: '', id: undefined, formerClusterId };
+}
+
+export function endOf(
+  { termRuns, snapshot, lastIndex }: RecoveredLog,
+  clusterId: string,
+): LogPosition {
+  return { clusterId, term: termRuns.at(-1)?.term ?? snapshot?.term ?? 0, index: lastIndex };
 }
 
 /** Records the cluster in an open store without data. A node that joins overwrites the mark. */

@@ -153,6 +153,13 @@ const TABLE = {
     flag: '--backup-interval <duration>',
     help: 'time between two backups while the state changes (default: "1m")',
   },
+  adopts: {
+    rule: 'text',
+    option: 'adopts',
+    alsoReadBy: ['local', 'replica'],
+    flag: '--adopts <identifier>',
+    help: "take over backups whose secret is lost; the start's error prints the value",
+  },
   store: {
     rule: 'store',
     alsoReadBy: ['local', 'replica'],

@@ -4,7 +4,8 @@ import type { StateBudget } from './contract.ts';
 
 /**
  * Whether a replica's discovery lists the cluster of its offer's recipient, so that it would join
- * that cluster. `fixed`: in a constant list, which cannot be stale.
+ * that cluster. `fixed`: the leader's discovery need not list the sender in turn, since that has a
+ * constant list, or the service's secret.
  */
 export type Listed = 'no' | 'yes' | 'fixed';
 

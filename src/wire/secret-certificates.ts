@@ -51,6 +51,11 @@ export function certificatesOf(secrets: readonly string[]): SecretTls {
   };
 }
 
+/** Returns the public identifier of a secret, which is also in the name of its CA. */
+export function identifierOf(secret: string): string {
+  return authorityOf(secret).keyId.toString('hex', 0, 8);
+}
+
 function authorityOf(secret: string): Party {
   const { key, keyId } = firstValidKey((attempt) =>
     Buffer.from(hkdfSync('sha256', secret, 'holdfast secret v1', `ca ${attempt}`, 32)),

@@ -1,7 +1,12 @@
 /** Reads the option `secret`. No error here quotes a secret, or text that might be one. */
 import { readFileSync } from 'node:fs';
 import { HoldfastError } from '../base/index.ts';
-import { certificatesOf, SECRET_HOST, type SecretTls } from './secret-certificates.ts';
+import {
+  certificatesOf,
+  identifierOf,
+  SECRET_HOST,
+  type SecretTls,
+} from './secret-certificates.ts';
 
 /** Anybody who reaches a port gets a certificate, against which guesses can be tried offline. */
 const MIN_CHARS = 32;
@@ -21,6 +26,15 @@ export function secretTls(options: { secret?: unknown; tls?: unknown }): SecretT
   if (tls !== undefined) {
     throw invalid('secret and tls exclude each other, since a secret sets up TLS: remove one');
   }
+  return certificatesOf(secretsIn(secret));
+}
+
+/** Returns the public identifiers of the secrets in the option. */
+export function secretIdentifiers(secret: unknown): string[] {
+  return secret === undefined ? [] : secretsIn(secret).map(identifierOf);
+}
+
+function secretsIn(secret: unknown): string[] {
   const texts: unknown[] = [secret].flat();
   if (!texts.every((text) => typeof text === 'string')) {
     throw invalid('secret must be a string, or a list of strings');
@@ -35,7 +49,7 @@ export function secretTls(options: { secret?: unknown; tls?: unknown }): SecretT
   if (secrets.some((one) => /[^ -~]/.test(one))) {
     throw invalid(`a secret must be one line of ASCII, and commas separate two: ${MAKE_SECRET}`);
   }
-  return certificatesOf([...new Set(secrets)]);
+  return [...new Set(secrets)];
 }
 
 /** Whether TLS options come from `secretTls`. It also holds for a copy, as on another thread. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -220,10 +220,7 @@ describe('mishaps', { concurrency: 3 }, () => {
     const index = Math.max(...others.map((one) => one.status().commitIndex));
     await until('it is applied', () => last!.status().appliedIndex >= index);
     await Promise.all(others.map((one) => one.stop({ handOver: 0 })));
-    const record = () => readFileSync(join(storage.address, 'owner-1.json'), 'utf8');
     await until('it has no leader', () => last!.status().leader === undefined);
-    const before = record();
-    await until('it sends the heartbeats', () => record() !== before);
     void last!.stop();
     const newest = async () => await inspectBackup(join(storage.address, (await saved())[0]!.name));
     await until('it is saved', async () => (await newest()).keys === 1);

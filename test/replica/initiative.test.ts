@@ -35,7 +35,6 @@ function actions(overtakenAtMs: number): string[] {
     environment: { now: () => nowMs, log: () => undefined },
     slot: {
       status: () => ({ membership, storeId: 'a', term: 1 }),
-      rewrite: ({ type }: { type: string }) => done.push(type),
     },
     search: {
       listing: { discovered: ['a:1', 's:1'], isGone: () => false },
@@ -45,7 +44,12 @@ function actions(overtakenAtMs: number): string[] {
         responses: () => [standby()],
       },
     },
-    cluster: { hasCluster: true, hasData: true, mayRecover: false },
+    cluster: {
+      hasCluster: true,
+      hasData: true,
+      mayRecover: false,
+      continueAlone: () => done.push('soleVoter'),
+    },
   };
   const initiative = new Initiative(parts as unknown as InitiativeParts);
   for (; nowMs <= 3_000; nowMs += 500) {

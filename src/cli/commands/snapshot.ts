@@ -1,6 +1,6 @@
 /** The command snapshot: saves and checks backups, and restores them as a new cluster. */
 import type { Command } from 'commander';
-import { ageText, MIB } from '../../base/index.ts';
+import { ageText, MIB, yieldedText } from '../../base/index.ts';
 import type { BackupReport, BackupSource, EtcdImport, RestoredBackup } from '../../index.ts';
 import { globalFormat, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
@@ -147,10 +147,9 @@ function addList(snapshot: Command): void {
     .description('list automatic backups, the newest first (default address: HOLDFAST_BACKUPS)')
     .addHelpText('after', examples('holdfast snapshot list s3://bucket/shop'))
     .action(async (given: string | undefined, _flags: object, command: Command) => {
-      const address = given ?? process.env['HOLDFAST_BACKUPS']?.trim();
-      if (!address) throw usageError('give the address of the backups, or set HOLDFAST_BACKUPS');
-      const { backupsAt } = await import('../stored-backups.ts');
-      const files = await backupsAt(expandedPath('the address', address));
+      const { catalogAt } = await import('../stored-backups.ts');
+      const { backups: files, yielded } = await catalogAt(addressOf(given));
+      for (const { name } of yielded) process.stderr.write(`warning: ${yieldedText(name)}\n`);
       const listed = files.map(({ name, savedAt, bytes, isFinal }) => {
         return { name, savedAt: new Date(savedAt).toISOString(), bytes, final: isFinal };
       });
@@ -162,6 +161,34 @@ function addList(snapshot: Command): void {
       // Not `table`, which would cut the names.
       printText([...tableLines(['name', 'date', 'age', 'bytes', 'final'], rows)].join('\n'));
     });
+}
+
+function addRevert(snapshot: Command): void {
+  snapshot
+    .command('revert <backup>')
+    .description('make a stopped service begin from an earlier automatic backup')
+    .addHelpText(
+      'after',
+      `
+The backup is ADDRESS/NAME, or a name in HOLDFAST_BACKUPS. It is copied, and no file is deleted.
+At their next start, replicas and services give up the data on their disks.
+${examples('holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.hfb.gz')}`,
+    )
+    .action(async (given: string, _flags: object, command: Command) => {
+      const [, folder, name = ''] = /^(?:(.*)[/\\])?(.*)$/s.exec(given)!;
+      const { revertTo } = await import('../stored-backups.ts');
+      const { report, former } = await revertTo(addressOf(folder), name);
+      if (globalFormat(command) === 'json') return printJson({ ...reportJson(report), former });
+      const date = new Date(report.savedAt).toISOString();
+      printLine(`the next start begins from the state of ${date}, with ${report.keys} keys`);
+      if (former !== undefined) printLine(`to undo this, revert to ${former}`);
+    });
+}
+
+function addressOf(given: string | undefined): string {
+  const address = given ?? process.env['HOLDFAST_BACKUPS']?.trim();
+  if (!address) throw usageError('give the address of the backups, or set HOLDFAST_BACKUPS');
+  return expandedPath('the address', address);
 }
 
 async function sourceOf(file: string): Promise<[BackupSource, BackupReport?]> {
@@ -270,6 +297,7 @@ export function addSnapshotCommands(program: Command): void {
   const snapshot = program.command('snapshot').description('back up and restore the registry');
   addSave(snapshot);
   addList(snapshot);
+  addRevert(snapshot);
   addStatus(snapshot);
   addRestore(snapshot);
 }

@@ -1,6 +1,12 @@
 /** The command status: the health of a cluster, and the problems of each node. */
 import type { Command } from 'commander';
-import { lastBackupText, messageOf, oneLine, type Recovery } from '../../base/index.ts';
+import {
+  lastBackupText,
+  yieldedText,
+  messageOf,
+  oneLine,
+  type Recovery,
+} from '../../base/index.ts';
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
 import { recoveryNote } from '../../system/index.ts';
 import { isSpare, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
@@ -123,6 +129,7 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
           status.open,
           status.backups && lastBackupText(status.backups, Date.now()),
           status.backups?.problem,
+          status.backups?.yielded && yieldedText(status.backups.yielded),
         ];
   const said = [...new Set(notes)].filter((note) => note !== undefined && note !== '');
   return said.length === 0 ? null : said.join('; ');
@@ -237,6 +244,7 @@ function printTable(rows: readonly StatusRow[]): void {
   printText(shown);
   for (const backups of rows.flatMap(({ status }) => status?.backups ?? [])) {
     if (shown.includes('…')) process.stderr.write(`${lastBackupText(backups, Date.now())}\n`);
+    if (backups.yielded) process.stderr.write(`warning: ${yieldedText(backups.yielded)}\n`);
   }
   const losses = rows.map(({ status }) => recoveryNote(status?.replica?.recovery, Date.now()));
   for (const loss of new Set(losses)) if (loss) process.stderr.write(`warning: ${loss}\n`);

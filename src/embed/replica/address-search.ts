@@ -1,5 +1,6 @@
-/** Finds the address of this replica among those that discovery lists. */
+/** Finds the address of this replica among those that discovery lists, or by its route to one. */
 import { createServer, isIP } from 'node:net';
+import type { AutoBackups } from '../../backups/index.ts';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
@@ -11,6 +12,7 @@ import { lookupHost, parseAddress } from '../../wire/index.ts';
 import type { HttpListener } from '../http-listener.ts';
 import { listenAtOwnAddress, type OwnAddress } from '../own-address.ts';
 import type { ReplicaSetup } from './options.ts';
+import { RouteSearch } from './route-search.ts';
 
 const RETRY_MS = 500;
 const DISCOVERY_TIMEOUT_MS = 10_000;
@@ -33,9 +35,10 @@ export interface AddressSearch {
   readonly environment: Environment;
   /** Its readiness probe reports why the search still lasts. */
   readonly http: HttpListener;
+  readonly backups?: AutoBackups | undefined;
 }
 
-type Given = Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal'>;
+type Given = Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal' | 'secret'>;
 
 /**
  * Calls `open` with this replica's address. If the options name none, waits until discovery lists
@@ -75,12 +78,14 @@ export async function openAtOwnAddress<T>(
 }
 
 async function openWhenListed<T>(
-  { listen, signal }: Given,
-  { discovery, environment, http }: AddressSearch,
+  { listen, signal, secret }: Given,
+  { discovery, environment, http, backups }: AddressSearch,
   open: (own: OwnAddress) => Promise<T>,
 ): Promise<T> {
   const port = listen === undefined ? undefined : parseAddress(listen).port;
   let warnAtMs = environment.now() + FIRST_WARNING_MS;
+  // Without a secret, no leader would accept a replica that its discovery does not list.
+  const routes = secret === undefined ? undefined : new RouteSearch(port, backups, environment);
   http.starting(() => `${NO_ADDRESS}: discovery has no result yet`);
   for (;;) {
     let why = NOT_LISTED;
@@ -90,7 +95,7 @@ async function openWhenListed<T>(
       return [];
     });
     checkNotAborted(signal);
-    for (const address of listed) {
+    for (const address of [...listed, ...(routes?.ownAddresses(listed) ?? [])]) {
       if (port !== undefined && parseAddress(address).port !== port) continue;
       const local = await resolved(address).catch((error: unknown) => {
         why = `${address} does not resolve (${messageOf(error)}). Apart from that, ${NOT_LISTED}`;

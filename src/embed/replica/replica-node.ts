@@ -58,8 +58,9 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
       ...(await openListeners(common, discovery.node.serviceLimits, log)),
       backups,
     };
-    const around = { discovery, environment, listeners, idle, stored };
-    const search = { discovery: discovery.discovery, environment, http: listeners.http };
+    const isAdvertised = given.advertise !== undefined;
+    const around = { discovery, environment, listeners, idle, stored, isAdvertised };
+    const search = { discovery: discovery.discovery, environment, http: listeners.http, backups };
     node = await openAtOwnAddress(given, search, async (own) => {
       checkNotAborted(signal);
       const process = new ReplicaProcess({ ...around, node: { ...common, ...own }, registry });

@@ -5,6 +5,7 @@ import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import { OWN_SEED_ADDRESS, writeEmptySeed, Replica } from '../../replica/index.ts';
+import { chooseOrigin, writeOrigin, type Origin, type OriginFacts } from '../../replica/index.ts';
 import type { HostedNode, IdleStore, NodeStart, ReplicaSettings } from '../../replica/index.ts';
 import type { StoredMember, StoreEdit, StoreOwner } from '../../replica/index.ts';
 import {
@@ -33,6 +34,8 @@ export interface ReplicaProcessOptions {
   readonly registry: RegistrySettings;
   readonly discovery: ResolvedDiscovery;
   readonly stored: StoredMember;
+  /** Whether the user has set `advertise`. */
+  readonly isAdvertised: boolean;
   readonly environment: Environment;
   readonly listeners: Listeners;
   readonly idle: IdleStore;
@@ -174,18 +177,21 @@ export class ReplicaProcess {
       voters,
       ...rules,
       ...store,
+      storedLog: this.#options.stored.log,
+      hasSecret: node.secret !== undefined,
+      isAdvertised: this.#options.isAdvertised,
       electionTimeoutMs,
       versions: abilities,
     };
   }
 
   async #editStore(edit: StoreEdit): Promise<void> {
-    const { idle, discovery } = this.#options;
+    const { idle } = this.#options;
     // A survivor without data begins with what a new cluster would.
-    if (edit.type === 'recover' && !edit.hasData && discovery.restore !== undefined) {
+    if (edit.type === 'recover' && !edit.hasData && chooseOrigin(this.#originFacts()) === 'file') {
       await idle.empty();
       await idle.release();
-      await this.#writeSeed();
+      await this.#writeOrigin();
     }
     await idle.edit(edit, this.#owner());
   }
@@ -268,12 +274,7 @@ export class ReplicaProcess {
     const { node, registry, listeners, discovery, environment, idle } = this.#options;
     const isNew = start.type === 'bootstrap';
     await idle.release();
-    const isRestored = isNew && (await listeners.backups?.writeSeed(node.store, node.id)) === true;
-    if (isNew && !isRestored) await this.#writeSeed();
-    if (isRestored && discovery.restore !== undefined) {
-      const remedy = 'To begin from that file, give `backups` a new address';
-      environment.log('warn', `\`restore\` is ignored, since there are backups. ${remedy}`);
-    }
+    const origin = isNew ? await this.#writeOrigin() : undefined;
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
     const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {
       onStarting,
@@ -289,8 +290,8 @@ export class ReplicaProcess {
       },
     });
     this.#show(served);
-    if (isNew && !isRestored) {
-      const state = discovery.restore === undefined ? 'with no data' : 'from the backup';
+    if (isNew && origin !== 'backup') {
+      const state = origin === 'empty' ? 'with no data' : 'from the backup';
       const text = `no cluster was found, so this replica has bootstrapped a new one ${state}`;
       const remedy = 'If that is unexpected, see docs/operators/runbooks/lost-replicas.md';
       environment.log('warn', `${text}: ${this.replica.clusterId}. ${remedy}`);
@@ -298,16 +299,30 @@ export class ReplicaProcess {
     return served;
   }
 
-  async #writeSeed(): Promise<void> {
-    const { node, discovery, environment } = this.#options;
+  /** The rule that has let this replica begin has asked `create` already. */
+  #originFacts(): OriginFacts {
+    const { listeners, discovery } = this.#options;
+    const hasBackup = listeners.backups?.hasBackup === true;
+    return {
+      mode: 'replica',
+      mayCreate: true,
+      hasBackup,
+      hasFile: discovery.restore !== undefined,
+    };
+  }
+
+  #writeOrigin(): Promise<Origin> {
+    const { node, discovery, listeners, environment } = this.#options;
     const { id, clusterName } = this.resolved;
     const { store } = node;
-    const { restore: file } = discovery;
-    if (file === undefined) {
-      const state = emptyRegistry({ ...this.resolved, machines: [] }).snapshot();
-      await writeEmptySeed(store, this.resolved, state, environment);
-    } else {
-      await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
-    }
+    const peers = { [id]: OWN_SEED_ADDRESS };
+    const emptyState = (): AsyncIterable<Uint8Array> =>
+      emptyRegistry({ ...this.resolved, machines: [] }).snapshot();
+    const writers = {
+      backup: () => listeners.backups?.writeSeed(store, id),
+      file: () => restoreForReplica({ file: discovery.restore!, store, id, clusterName, peers }),
+      empty: () => writeEmptySeed(store, this.resolved, emptyState(), environment),
+    };
+    return writeOrigin(this.#originFacts(), writers, environment);
   }
 }

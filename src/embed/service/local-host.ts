@@ -1,13 +1,14 @@
 /** Gives a shared store its real lock, node and connections. */
+import type { AutoBackups } from '../../backups/index.ts';
 import { NEWEST_LEVEL } from '../../base/index.ts';
 import { endpointsOf } from '../../client/connect.ts';
 import { ClusterPin } from '../../client/link/cluster-pin.ts';
 import { pause } from '../../client/time/waiting.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
 import { readHolder } from '../../log-store/lock/holder-file.ts';
-import { systemEnvironment, type NodeLogger } from '../../node/index.ts';
+import { systemEnvironment, type Environment, type NodeLogger } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
-import { emptyRegistry } from '../../server/index.ts';
+import { emptyRegistry, replayingInto } from '../../server/index.ts';
 import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { ServiceStore } from '../../stores/service-store.ts';
 import { openBackups } from '../open-backups.ts';
@@ -15,9 +16,10 @@ import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
 import { backgroundEnvironment } from './lifetime.ts';
-import { openWithBackups, seedIfEmpty } from './local-backups.ts';
+import { openWithBackups } from './local-backups.ts';
+import { LocalStart } from './local-start.ts';
 import { notedRenewals, noteRenewal } from './renewal-notes.ts';
-import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
+import { openSharedStore, type SharedStoreHost, type StoreNode } from './shared-store.ts';
 import { signOfProduction } from './variables.ts';
 
 const EXPIRY = { polls: 400, pollMs: 5 };
@@ -28,6 +30,7 @@ interface Local {
   readonly stores: Pick<ServiceStore, 'check' | 'prepare' | 'reportPendingMove'>;
   readonly setup: Omit<RegistryNodeSetup, 'store'> & {
     clusterName: string;
+    data?: string | undefined;
     restore?: string | undefined;
   };
   readonly resolved: ResolvedOptions;
@@ -37,13 +40,16 @@ interface Local {
 }
 
 export async function openLocal(local: Local, events: BackendEvents): Promise<OpenBackend> {
-  const { path, setup, stores, resolved, createUntil, client, log } = local;
+  const { path, setup, stores, resolved, client, log } = local;
   const environment = systemEnvironment(log, true);
   const service = { name: setup.clusterName, hasSecret: setup.secret !== undefined };
   const lock = new HolderLock(path, service);
   // A script may use a running holder, although it could not open the store itself.
   if (events.isServer === true) await stores.check(lock.servedUntil());
-  const backups = await openBackups(setup, resolved, environment);
+  const isDevelopment = setup.data === undefined && signOfProduction(process.env) === undefined;
+  const backups = await openBackups(setup, resolved, environment, isDevelopment);
+  let running: StoreNode | undefined;
+  const start = startOf(local, backups, environment, () => void running?.stop());
   const host: SharedStoreHost = {
     ...service,
     path,
@@ -59,10 +65,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     async startNode(signal) {
       const store = await stores.prepare(lock.servedUntil());
       const downtime = lock.downtime();
-      await seedIfEmpty(
-        { ...setup, store, path, backups, createUntil, signal, downtimeMs: downtime.ms },
-        environment,
-      );
+      await start.prepare(store, downtime.ms, signal);
       lock.endDowntime();
       const localStage = signOfProduction(process.env) === undefined ? 'development' : 'production';
       const offlineRenewals = () => notedRenewals(path);
@@ -71,6 +74,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
         { ...setup, store, signal, isBackground: true },
         { backups, log, hooks },
       );
+      running = node;
       const { leases } = server.registry.leaderSide;
       lock.sessionsLeft = () => leases.lastLeft;
       // A script's only call must not find the lock of a dead process.
@@ -84,6 +88,19 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     : openSharedStore(host, events));
   if (events.isServer === true && readHolder(path)?.pid !== process.pid) stores.reportPendingMove();
   return opened;
+}
+
+function startOf(
+  { path: place, setup, resolved, createUntil }: Local,
+  backups: AutoBackups | undefined,
+  environment: Environment,
+  stopNode: () => void,
+): LocalStart {
+  const { id, address, clusterName } = resolved;
+  const { restore, skipEntries } = setup;
+  const newMachine = () => replayingInto(emptyRegistry(resolved), environment);
+  const owner = { id, address, clusterName, place, skipEntries, backups, newMachine };
+  return new LocalStart({ ...owner, restore, createUntil, stopNode }, environment);
 }
 
 /** See `SharedStoreHost.lacks`. */

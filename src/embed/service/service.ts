@@ -77,6 +77,8 @@ export class Service implements HoldfastService {
   /** Settles when the last start has ended, also where a shutdown keeps its result back. */
   #opening: Promise<unknown> | undefined;
   #node: NodeView | undefined;
+  /** Why the backend has failed, which may also be the last step of a stop. */
+  #failure: HoldfastError | undefined;
 
   constructor(name: string, options: ServiceOptions, host: ServiceHost) {
     const { environment, timers, log } = host;
@@ -232,24 +234,25 @@ export class Service implements HoldfastService {
     this.#enter(this.#phase);
     if (this.#phase.type === 'starting') await this.#opening?.catch(() => undefined);
     if (this.#phase.type === 'running') await this.#phase.stopper.stop(forMs);
-    await this.#end(undefined);
+    await this.#end();
   }
 
   async #failed(why: HoldfastError, { opened, stopper }: Started): Promise<void> {
+    this.#failure = why;
     this.#stopping.abort(why);
     this.#enter(this.#phase);
     this.#host.log.write('error', `the service ${this.name} has stopped: ${why.message}`);
     void this.jobs.stop({ drain: 0 });
     await stopper.ended();
     await opened.leave(stopPlan({ handOverMs: 0, stopTimeoutMs: undefined }));
-    await this.#end(why);
+    await this.#end();
   }
 
-  async #end(why: HoldfastError | undefined): Promise<void> {
+  async #end(): Promise<void> {
     this.#leaderships.end();
     await this.registry.close();
     this.#enter({ type: 'stopped' });
-    this.#onStopped(why);
+    this.#onStopped(this.#failure);
   }
 
   #stoppedError(): HoldfastError {

@@ -184,7 +184,7 @@ class SharedStore implements OpenBackend {
   #afterFailure(error: HoldfastError): Role {
     const { environment, log } = this.#host;
     const why = `its node has failed: ${messageOf(error)}`;
-    if (this.#clusterId === undefined) this.#fail(error);
+    if (this.#clusterId === undefined || error.code === 'wrong-cluster') this.#fail(error);
     else if (!this.#leaving.signal.aborted) log('error', `${why}. This process tries again`);
     const notBeforeMs = environment.now() + backoffMs(RESTART, this.#failures++);
     return { type: 'client', notBeforeMs, why };

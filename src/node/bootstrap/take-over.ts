@@ -23,10 +23,10 @@ export const LOST_WRITES = 10_000_000;
 export async function becomeSoleVoter(
   store: LogStore,
   recovered: RecoveredLog,
-  { id, membership }: { readonly id: NodeId; readonly membership: Membership },
+  { id, membership, leastTerm = 0 }: { id: NodeId; membership: Membership; leastTerm?: number },
   environment: Environment,
 ): Promise<void> {
-  const term = termAfter(recovered.metadata.term, environment);
+  const term = termAfter(Math.max(recovered.metadata.term, leastTerm), environment);
   const data = encodeMembership(alone(membership, id, membership.members[id]!));
   const index = (recovered.lastIndex + 1) as LogIndex;
   const entries = [makeEntry(index, term, recovered.lastTime, 'membership', data)];

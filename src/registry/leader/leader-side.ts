@@ -214,7 +214,7 @@ export class RegistryLeaderSide {
    */
   reject(command: Uint8Array, isLeader = true): HoldfastError | undefined {
     if (this.isSealed && isLeader) {
-      return new HoldfastError('stopped', 'all replicas are stopping: retry once new ones run');
+      return new HoldfastError('stopped', 'all replicas are stopping, or still starting: retry');
     }
     return checkServed(this.#state(), command, isLeader);
   }

@@ -1,0 +1,187 @@
+/**
+ * Decides whether a process with a storage of backups may begin to serve. Whoever does first
+ * creates the next epoch. Discovery can delay that, but never suffices. The table is in
+ * docs/internals/decisions/automatic-backups.md.
+ */
+import { wasRecoveredFrom } from '../base/index.ts';
+import { chooseOrigin, type GateView, type Yield } from '../replica/index.ts';
+import type { OwnerRecord, Start } from './record.ts';
+import { addsNothing, finalOf, hasEnded, isBehind, isKept, isOutdated } from './standing.ts';
+import { isSavedFinally, newestOwner, recordOf, type Log, type Look } from './standing.ts';
+
+/** A mark stands for this much silence, which one process has watched without a failed call. */
+export const STEP_MS = 5_000;
+/** Who has more to keep claims sooner. */
+export const SILENCE_MS = { leader: 20_000, survivor: 25_000, empty: 30_000 } as const;
+
+export interface Candidate extends GateView {
+  readonly log: Log | undefined;
+  /** Its last claim, until it has served on that. */
+  readonly claim: { readonly id: string; readonly isFresh: boolean } | undefined;
+  /** The identifiers of its secrets, and the option `adopts`. */
+  readonly secrets: readonly string[];
+  readonly isDeployed: boolean;
+  /** False for fixed peers, which only a person stops. */
+  readonly mayYield: boolean;
+}
+
+/** Why a storage is not this process's to take. */
+export type Stranger = 'secret' | 'development';
+
+export type WaitReason =
+  | 'storage'
+  | 'owner'
+  | 'two-clusters'
+  | 'foreign'
+  | 'deposed'
+  | 'ineligible'
+  | 'election'
+  | 'survivor'
+  | 'person'
+  | 'create'
+  | 'discovery';
+
+export type Decision =
+  /** `ended`: the final backup of a node that stops exists already. */
+  | { readonly type: 'resume' | 'begin' | 'continue' | 'ended' }
+  /** Both ask for one conditional write, and another look. */
+  | { readonly type: 'mark' }
+  | { readonly type: 'claim'; readonly start: Start }
+  | { readonly type: 'wait'; readonly reason: WaitReason }
+  | { readonly type: 'fail'; readonly reason: Stranger }
+  | Yield;
+
+const RESUME: Decision = { type: 'resume' };
+const wait = (reason: WaitReason): Decision => ({ type: 'wait', reason });
+const claim = (start: Start): Decision => ({ type: 'claim', start });
+
+/** @param look `failed` if the storage has not worked for some seconds */
+export function decide(look: Look | 'failed', own: Candidate): Decision {
+  const { node, log, peers } = own;
+  const opens = peers.running === 'none' ? RESUME : wait('election');
+  if (look === 'failed') return node === 'sealed' || node === 'closed' ? opens : wait('storage');
+  if (node === 'stopping' && (finalOf(look, log!)?.index ?? -1) >= log!.index) {
+    return { type: 'ended' };
+  }
+  const stranger = strangerTo(look, own);
+  if (stranger !== undefined) return asStranger(stranger, own);
+  if (log !== undefined && isOutdated(look, log)) return asOutdated(look, own, log);
+  if (node === 'closed') return opens;
+  return leads(own) ? asLeader(look, own, log!) : withoutLeader(look, own);
+}
+
+export function leads({ node }: GateView): boolean {
+  return node === 'sealed' || node === 'serving' || node === 'stopping';
+}
+
+function strangerTo(look: Look, own: Candidate): Stranger | undefined {
+  const [top] = look.records;
+  if (top === undefined || recordOf(look, own.log) !== undefined) return undefined;
+  const sharesSecret = top.secrets.some((one) => own.secrets.includes(one));
+  if (top.secrets.length > 0 && !sharesSecret) return 'secret';
+  return top.isDeployed && !own.isDeployed ? 'development' : undefined;
+}
+
+function asStranger(reason: Stranger, { node, peers }: Candidate): Decision {
+  if (node === 'serving' || node === 'stopping') return wait('foreign');
+  // During a rotation of secrets, a leader may accept this process before its record shows that.
+  return peers.running === 'none' ? { type: 'fail', reason } : wait('election');
+}
+
+function asOutdated(look: Look, own: Candidate, log: Log): Decision {
+  const { node, peers } = own;
+  // A wrong address, or a lone survivor of 0.6.0, must not end a cluster that serves.
+  const isDoubtful = recordOf(look, log) === undefined || look.records[0]!.start === '';
+  const stays = !own.mayYield || node === 'stopping' || (isDoubtful && node === 'serving');
+  if (stays) return wait('two-clusters');
+  const mayServe = peers.running === 'own' || peers.running === 'unknown';
+  return isDoubtful && mayServe ? wait('election') : yieldOf(look, own, log);
+}
+
+function yieldOf(look: Look, own: Candidate, log: Log): Yield {
+  const { clusterId: successor } = newestOwner(look)!;
+  const saves = own.node === 'serving' || !isKept(look, log);
+  const epoch = recordOf(look, log)?.epoch ?? Infinity;
+  const isReverted = look.records.some((one) => one.start === 'revert' && one.epoch > epoch);
+  const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
+  // A leader's data are a whole service's, which may still run on another directory.
+  const discards = own.mayRecover || isGivenUp || (!saves && !leads(own));
+  return { type: 'yield', successor, saves, discards };
+}
+
+function asLeader(look: Look, own: Candidate, log: Log): Decision {
+  const [top] = look.records;
+  if (isBehind(look, log)) {
+    // It is deposed, or runs on an old copy of its disk.
+    return own.mayYield && own.node !== 'stopping' ? yieldOf(look, own, log) : wait('deposed');
+  }
+  if (top === undefined || hasEnded(look)) return claim('resume');
+  if (recordOf(look, log) !== top) return untilSilent(look, SILENCE_MS.leader) ?? claim('resume');
+  return own.node !== 'sealed' || top.claim === own.claim?.id ? RESUME : claim('resume');
+}
+
+function withoutLeader(look: Look, own: Candidate): Decision {
+  const [top] = look.records;
+  const won = top !== undefined && top.claim === own.claim?.id ? top.start : undefined;
+  if (won !== undefined && own.claim!.isFresh) return { type: won === 'continue' ? won : 'begin' };
+  if (!own.isEligible) return wait('ineligible');
+  const { running, agree } = own.peers;
+  if (running === 'own' || running === 'other') return wait('election');
+  // The other voter commits nothing without this one, so it need not be dead.
+  const isCurrent = won === 'continue' || (recordOf(look, own.log) === top && !hasEnded(look));
+  if (own.isHalf && isCurrent && top?.start) {
+    return running === 'none' ? claim('continue') : wait('election');
+  }
+  // The other voter may know no claims, so only discovery can show that it is gone.
+  if (own.isHalf && isCurrent) return agree ? claim('continue') : wait('discovery');
+  return toBegin(look, own);
+}
+
+function toBegin(look: Look, own: Candidate): Decision {
+  // Members that restart on their disks after a final backup wait for each other.
+  const isFree = look.records.length === 0 || (hasEnded(look) && own.log === undefined);
+  const silence = isFree ? undefined : untilSilent(look, silenceFor(look, own));
+  if (silence?.type === 'mark') return silence;
+  const obstacle = obstacleOf(look, own) ?? (isDiscoveryOpen(look, own) ? 'discovery' : undefined);
+  return obstacle === undefined ? (silence ?? claim('begin')) : wait(obstacle);
+}
+
+function obstacleOf(look: Look, own: Candidate): WaitReason | undefined {
+  const { log, peers, mayCreate } = own;
+  const survivors = peers.survivors.filter((one) => {
+    return !isOutdated(look, one.log) && !isSavedFinally(look, one.log);
+  });
+  if (survivors.some((one) => one.isAhead && !addsNothing(look, one.log))) return 'survivor';
+  if ((log && !own.mayRecover) || survivors.some((one) => one.isManual)) return 'person';
+  const hasBackup = look.backups.length > 0;
+  const origin = chooseOrigin({ mode: 'replica', mayCreate, hasBackup, hasFile: false });
+  if (origin === 'blocked') return 'create';
+  return peers.running === 'unknown' ? 'election' : undefined;
+}
+
+/** Whether a replica that has not responded may have data which the storage lacks. */
+function isDiscoveryOpen(look: Look, { peers, returnMs }: Candidate): boolean {
+  // A cluster may run that has only just got its storage.
+  if (look.records.length === 0) return !peers.agree;
+  if (hasEnded(look)) return false;
+  return peers.missing === 'silent' || (peers.missing === 'closed' && returnMs === undefined);
+}
+
+function silenceFor(look: Look, { log, peers, returnMs = 0 }: Candidate): number {
+  const hasMore = log !== undefined && !addsNothing(look, log);
+  // Under a liveness probe, the same wait would end just before the same kill, again and again.
+  const isShifted = look.records.findIndex((one) => !hasEndedEarly(one)) % 2 === 1;
+  const usualMs = hasMore || isShifted ? SILENCE_MS.survivor : SILENCE_MS.empty;
+  return Math.max(usualMs, peers.missing === 'closed' ? returnMs : 0);
+}
+
+/** Whether a cluster that began with data has sent one heartbeat at most. */
+function hasEndedEarly({ start, parent, beat }: OwnerRecord): boolean {
+  return start === 'begin' && parent !== '' && beat <= 2;
+}
+
+/** Returns undefined once the highest record has not changed for this long. */
+function untilSilent({ watchedMs, markCount }: Look, forMs: number): Decision | undefined {
+  if (watchedMs < STEP_MS) return wait('owner');
+  return (markCount + 1) * STEP_MS < forMs ? { type: 'mark' } : undefined;
+}

@@ -1,0 +1,227 @@
+/** Runs the gate: looks at the storage, writes marks and claims, and waits in between. */
+import type { GatedHost, GateView } from '../replica/index.ts';
+import { ownerName } from './catalog.ts';
+import { dateOf, sleep, within, type BackupContext } from './context.ts';
+import { decide, leads, SILENCE_MS, STEP_MS } from './gate.ts';
+import type { Candidate, Decision, WaitReason } from './gate.ts';
+import { Heartbeat } from './heartbeat.ts';
+import { recordIn, recordText, type OwnerRecord, type Start } from './record.ts';
+import { addsNothing, lastEpoch, newestOwner, recordOf, type Look } from './standing.ts';
+import { StorageWatch } from './storage-watch.ts';
+
+/** Leaders and disks resume once the storage has failed for this long. */
+const FAILED_MS = 3_000;
+const CHECK_MS = 100;
+/** The pause between two looks is a tenth of the wait so far, within these bounds. */
+const PAUSE_MS = { afterFailure: 250, least: 1_000, ofLeader: 2_000, most: 5_000 };
+/** A claim to continue lapses before the other voter, if that still leads, can claim after it. */
+const FRESH_MS = SILENCE_MS.leader - STEP_MS;
+/** No election takes a term this far, whatever the date is. */
+const TERM_GAP = 1_000;
+
+export interface Petition {
+  readonly view: () => GateView;
+  /** Called after each look that ends in a wait. It may throw, to give up. */
+  readonly waits: (reason: WaitReason, failure?: unknown) => unknown;
+  /** Changes the record of a claim. */
+  readonly claims?: (record: OwnerRecord, look: Look) => OwnerRecord;
+}
+
+/** `look` is undefined for a process that resumes without the storage. */
+export interface Outcome {
+  readonly decision: Exclude<Decision, { type: 'mark' | 'claim' | 'wait' }>;
+  readonly look: Look | undefined;
+}
+
+/** One call of `pass`. */
+interface Run extends Petition {
+  readonly signal: AbortSignal;
+  readonly begunAtMs: number;
+  /** Since when the storage owes a response; Infinity while it works. */
+  owedSinceMs: number;
+}
+
+type Origin = Pick<OwnerRecord, 'parent' | 'keptIndex'>;
+
+interface Claim {
+  readonly record: OwnerRecord;
+  readonly run: Run;
+  readonly askedAtMs: number;
+  /** The look on which it was made. */
+  readonly before: Look;
+}
+
+export class Gatekeeper {
+  /** Undefined for a node with fixed peers. */
+  host: GatedHost | undefined;
+  readonly watch: StorageWatch;
+  readonly heartbeat: Heartbeat;
+  readonly #context: BackupContext;
+  readonly #writer: string;
+  #claim: Claim | undefined;
+  #origin: Origin = { parent: '', keptIndex: 0 };
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+    this.#writer = context.environment.newId();
+    this.watch = new StorageWatch(context);
+    this.heartbeat = new Heartbeat(context);
+  }
+
+  /** What the storage has shown before this process's unused claim. */
+  get beforeClaim(): Look | undefined {
+    return this.#claim?.before;
+  }
+
+  /** Call it when the cluster serves. Whoever is sealed after that must claim again. */
+  spendClaim(): void {
+    this.#claim = undefined;
+  }
+
+  /** Notes the data of a new cluster for its record. A person's recovery claims only later. */
+  beginsWith(origin: Origin): void {
+    this.#origin = origin;
+    this.heartbeat.amend(origin);
+  }
+
+  /** Resolves once the gate has decided. Rejects when the signal aborts. */
+  pass(petition: Petition, given: AbortSignal): Promise<Outcome> {
+    const begunAtMs = this.#context.environment.now();
+    this.watch.interrupt();
+    return within([given, this.#context.closed], (signal) => {
+      const run = { ...petition, signal, begunAtMs, owedSinceMs: begunAtMs };
+      return Promise.race([this.#untilDecided(run), this.#untilFailed(run)]);
+    });
+  }
+
+  /** Sends the heartbeats of the highest epoch for this cluster, until the signal aborts. */
+  hold({ records: [top] }: Look, clusterId: string, signal: AbortSignal): void {
+    const held = this.heartbeat.record;
+    const known = held?.epoch === top!.epoch ? held : top!;
+    const record = { ...this.#signed(known), clusterId, start: known.start || 'resume' };
+    this.heartbeat.hold(record, top!, signal);
+  }
+
+  async #untilFailed(run: Run): Promise<Outcome> {
+    for (;;) {
+      const leftMs = run.owedSinceMs + FAILED_MS - this.#context.environment.now();
+      if (leftMs <= 0 && decide('failed', this.#candidate(run)).type === 'resume') {
+        return { decision: { type: 'resume' }, look: undefined };
+      }
+      await sleep(this.#context, Math.min(FAILED_MS, Math.max(CHECK_MS, leftMs)), run.signal);
+    }
+  }
+
+  async #untilDecided(run: Run): Promise<Outcome> {
+    for (;;) {
+      const step = await this.#step(run).catch((failure: unknown) => ({ failure }));
+      run.signal.throwIfAborted();
+      if ('failure' in step) {
+        this.watch.interrupt();
+        await run.waits('storage', step.failure);
+        await sleep(this.#context, this.#pauseMs(run, PAUSE_MS.afterFailure), run.signal);
+        continue;
+      }
+      const { decision, look } = step;
+      if (decision.type === 'mark' || decision.type === 'claim') continue;
+      if (decision.type !== 'wait') return { decision, look };
+      await run.waits(decision.reason);
+      await this.#pause(run, look);
+    }
+  }
+
+  /** Looks, decides, and makes the write that the gate asks for. */
+  async #step(run: Run): Promise<{ readonly decision: Decision; readonly look: Look }> {
+    const { environment, storage } = this.#context;
+    run.owedSinceMs = Math.min(run.owedSinceMs, environment.now());
+    const look = await this.watch.look(run.signal);
+    run.signal.throwIfAborted();
+    const own = this.#candidate(run);
+    const decision = decide(look, own);
+    if (decision.type === 'claim') await this.#makeClaim(run, look, own, decision.start);
+    if (decision.type === 'mark') {
+      await storage.create(look.markPrefix + (look.markCount + 1), this.#writer, run.signal);
+    }
+    run.owedSinceMs = Infinity;
+    this.#context.report('access', undefined);
+    return { decision, look };
+  }
+
+  async #makeClaim(run: Run, before: Look, own: Candidate, start: Start): Promise<void> {
+    const { environment, storage } = this.#context;
+    const usual = this.#recordFor(before, own, start);
+    const wanted = run.claims?.(usual, before) ?? usual;
+    const last = this.#claim;
+    // A retry keeps its id, since the first call may still arrive.
+    const isRetry =
+      last?.run === run && last.record.epoch === wanted.epoch && last.record.start === wanted.start;
+    const claim = isRetry ? last : { record: wanted, run, askedAtMs: environment.now(), before };
+    this.#claim = claim;
+    await storage.create(ownerName(wanted.epoch), recordText(claim.record), run.signal);
+    this.heartbeat.claimed();
+  }
+
+  #recordFor(look: Look, { log }: Candidate, start: Start): OwnerRecord {
+    const former = recordOf(look, log);
+    const blank = recordIn(lastEpoch(look) + 1, '{}');
+    const claim = this.#context.environment.newId();
+    const isDeployed = former?.isDeployed === true;
+    const record = this.#signed({ ...blank, start, claim, beat: 1, isDeployed });
+    if (start === 'resume' || start === 'continue') {
+      const { parent, keptIndex } = former ?? this.#origin;
+      const unreached = Math.max(dateOf(this.#context), log!.term + TERM_GAP);
+      const term = start === 'resume' ? (former?.term ?? 0) : unreached;
+      return { ...record, clusterId: log!.clusterId, term, parent, keptIndex };
+    }
+    const saved = { clusterId: newestOwner(look)?.clusterId, index: look.backups[0]?.index };
+    const { clusterId: parent = '', index = 0 } = log && !addsNothing(look, log) ? log : saved;
+    return { ...record, replica: this.host?.name ?? '', parent, keptIndex: index };
+  }
+
+  #signed(record: OwnerRecord): OwnerRecord {
+    const { clusterName, host, secrets = [], isDevelopment } = this.#context;
+    const members = this.host?.addresses() ?? [];
+    const isDeployed = record.isDeployed || isDevelopment !== true;
+    return { ...record, clusterName, host, writer: this.#writer, members, secrets, isDeployed };
+  }
+
+  #candidate(run: Run): Candidate {
+    const { secrets = [], adopts, isDevelopment } = this.#context;
+    const view = run.view();
+    return {
+      ...view,
+      log: view.log && { ...view.log, founder: this.host?.name },
+      claim: this.#claim && { id: this.#claim.record.claim, isFresh: this.#isFresh(run) },
+      secrets: adopts === undefined ? secrets : [...secrets, adopts],
+      isDeployed: isDevelopment !== true,
+      mayYield: this.host !== undefined,
+    };
+  }
+
+  /** A leader that has appeared since the claim has ended its run. */
+  #isFresh(present: Run): boolean {
+    const { run, record, askedAtMs } = this.#claim!;
+    const ageMs = this.#context.environment.now() - askedAtMs;
+    return run === present && (record.start !== 'continue' || ageMs < FRESH_MS);
+  }
+
+  /** Waits for the next look. That comes early if the same result would now end the wait. */
+  async #pause(run: Run, look: Look): Promise<void> {
+    const { environment } = this.#context;
+    const sinceMs = environment.now();
+    const forMs = this.#pauseMs(run, PAUSE_MS.least);
+    for (let passedMs = 0; passedMs < forMs;) {
+      await sleep(this.#context, CHECK_MS, run.signal);
+      passedMs = environment.now() - sinceMs;
+      const later = { ...look, watchedMs: look.watchedMs + passedMs };
+      if (decide(later, this.#candidate(run)).type !== 'wait') return;
+    }
+  }
+
+  #pauseMs(run: Run, leastMs: number): number {
+    const { environment } = this.#context;
+    const mostMs = leads(run.view()) ? PAUSE_MS.ofLeader : PAUSE_MS.most;
+    const tenthMs = (environment.now() - run.begunAtMs) / 10;
+    return Math.min(mostMs, Math.max(leastMs, tenthMs)) * (1 - environment.random() / 4);
+  }
+}

@@ -1,0 +1,41 @@
+/** The texts of the gate. Only the log and errors have them, since they name the storage. */
+import { HoldfastError, messageOf } from '../base/index.ts';
+import { SILENCE_MS, type Stranger, type WaitReason } from './gate.ts';
+import type { Look } from './standing.ts';
+
+export const TWO_CLUSTERS = 'See "Two clusters" in docs/operators/how-to/backup.md';
+
+/** Returns '' for a wait that is about the peers, which the replica describes better. */
+export function waitText(
+  address: string,
+  reason: WaitReason,
+  look: Look | undefined,
+  failure: unknown,
+): string {
+  if (reason === 'storage') {
+    return `it must look for a backup in ${address} first: ${messageOf(failure)}`;
+  }
+  if (reason !== 'owner') return '';
+  return (
+    `${address} belongs to a cluster on ${look?.records[0]?.host}, whose leader this process ` +
+    `does not find. It goes on once that has stopped, or has been silent for ` +
+    `${SILENCE_MS.empty / 1_000} s, as after a crash. If it still runs, check \`discover\` and ` +
+    '`data`'
+  );
+}
+
+export function strangerError(address: string, reason: Stranger, look: Look): HoldfastError {
+  const { host, secrets } = look.records[0]!;
+  const text = `${address} has the backups of a cluster on ${host}`;
+  const own = 'give this one its own `backups` (HOLDFAST_BACKUPS)';
+  const details = {
+    secret:
+      `whose secret this process lacks. If that is another environment, ${own}. To replace a ` +
+      'secret, deploy OLD,NEW, then NEW,OLD, then NEW. If the old secret is lost, stop its ' +
+      `cluster, and start once with HOLDFAST_ADOPTS=${secrets[0]} (the option \`adopts\`)`,
+    development:
+      `and this process has the defaults for development: ${own}, or none. If it is meant to ` +
+      'take that service over, set HOLDFAST_DATA',
+  };
+  return new HoldfastError('configuration-mismatch', `${text}, ${details[reason]}`);
+}

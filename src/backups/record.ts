@@ -1,0 +1,74 @@
+/**
+ * The file `owner-EPOCH.json`. Whoever creates it has claimed the epoch, and its cluster's leader
+ * rewrites it as a heartbeat. Release 0.6.0 reads and writes only the fields up to `beat`.
+ */
+import { oneLine } from '../base/index.ts';
+
+/** What a claim is for. `revert` is that of the command `snapshot revert`. */
+export type Start = 'begin' | 'resume' | 'continue' | 'revert';
+
+export interface OwnerRecord {
+  /** From the file's name. */
+  readonly epoch: number;
+  readonly clusterName: string;
+  /** Empty until the cluster that `replica` begins has a leader. */
+  readonly clusterId: string;
+  readonly host: string;
+  /** The last process to write. */
+  readonly writer: string;
+  readonly replica: string;
+  /** Counts the writes, so that each changes the text. */
+  readonly beat: number;
+  /** A `Start`; '' if 0.6.0 has claimed or rewritten the record. */
+  readonly start: string;
+  /** A random id, by which a claimant knows its record after a lost response. */
+  readonly claim: string;
+  /** A log of this cluster that ends in an earlier term belongs to an earlier epoch. */
+  readonly term: number;
+  /** The cluster whose data this one has begun with, and their last index. */
+  readonly parent: string;
+  readonly keptIndex: number;
+  readonly members: readonly string[];
+  /** The identifiers of the owner's secrets. */
+  readonly secrets: readonly string[];
+  /** Whether the owner is more than a process with the defaults for development. */
+  readonly isDeployed: boolean;
+}
+
+export function recordText(record: OwnerRecord): string {
+  return JSON.stringify({ ...record, epoch: undefined });
+}
+
+/** A damaged record counts as that of an unknown process. */
+export function recordIn(epoch: number, json: string): OwnerRecord {
+  let found: Record<string, unknown> = {};
+  try {
+    found = Object(JSON.parse(json));
+  } catch {
+    // See above.
+  }
+  const text = (name: string): string => textIn(found[name]);
+  const number = (name: string): number => (typeof found[name] === 'number' ? found[name] : 0);
+  const list = (name: string): string[] => [found[name]].flat().flatMap((one) => textIn(one) || []);
+  return {
+    epoch,
+    clusterName: text('clusterName'),
+    clusterId: text('clusterId'),
+    host: text('host'),
+    writer: text('writer'),
+    replica: text('replica'),
+    beat: number('beat'),
+    start: text('start'),
+    claim: text('claim'),
+    term: number('term'),
+    parent: text('parent'),
+    keptIndex: number('keptIndex'),
+    members: list('members'),
+    secrets: list('secrets'),
+    isDeployed: found['isDeployed'] === true,
+  };
+}
+
+function textIn(value: unknown): string {
+  return typeof value === 'string' ? oneLine(value) : '';
+}

@@ -1,0 +1,92 @@
+/** Where a log stands among the epochs of a storage. */
+import { replaces } from '../base/index.ts';
+import { wasBootstrappedBy, type NodeId } from '../node/index.ts';
+import type { LogPosition } from '../replica/index.ts';
+import type { BackupFile, Catalog } from './catalog.ts';
+import type { OwnerRecord } from './record.ts';
+
+/** What a storage has shown at one look. */
+export interface Look extends Catalog {
+  /** The latest records, the highest first. */
+  readonly records: readonly OwnerRecord[];
+  /** The name of the present text's marks, without their number. */
+  readonly markPrefix: string;
+  /** How many marks the present text of the highest record has. */
+  readonly markCount: number;
+  /** For how long this process has seen that text with these marks, without a failed call. */
+  readonly watchedMs: number;
+}
+
+/** `founder` is the `name` of the `GatedHost`, if the log is that process's own. */
+export type Log = LogPosition & { readonly founder?: string | undefined };
+
+export function lastEpoch({ records, backups }: Look): number {
+  return Math.max(records[0]?.epoch ?? 0, backups[0]?.epoch ?? 0);
+}
+
+/** Whether a final backup ends the highest epoch. */
+export function hasEnded({ records: [top], backups: [newest] }: Look): boolean {
+  return newest?.isFinal === true && newest.epoch === top?.epoch;
+}
+
+/** Returns the record of the log's epoch: the highest with its cluster, and no later term. */
+export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord | undefined {
+  if (log === undefined) return undefined;
+  const named = records.filter(({ clusterId }) => clusterId === log.clusterId);
+  if (named.length > 0) return named.find(({ term }) => term <= log.term);
+  return records.find(({ clusterId, replica, parent }) => {
+    if (clusterId !== '' || replica === '' || parent === log.clusterId) return false;
+    return replica === log.founder || wasBootstrappedBy(log.clusterId, [replica as NodeId]);
+  });
+}
+
+/** Returns the record of the newest backup, if it shows whose that is. */
+export function newestOwner({ records, backups: [newest] }: Look): OwnerRecord | undefined {
+  const record = records.find(({ epoch }) => epoch === newest?.epoch);
+  return record?.clusterId || record?.start === 'revert' ? record : undefined;
+}
+
+/** Whether a later epoch than the log's has a backup. */
+export function isOutdated(look: Look, log: Log): boolean {
+  const [own, owner] = [recordOf(look, log), newestOwner(look)];
+  if (owner === undefined) return false;
+  if (own !== undefined) return owner.epoch > own.epoch;
+  // A cluster that a person has restored or recovered has no record yet.
+  return !replaces(log.clusterId, owner.clusterId || owner.parent);
+}
+
+/** Whether the newest backup is of the log's own cluster, and goes beyond the log. */
+export function isBehind(look: Look, log: Log): boolean {
+  return newestOwner(look)?.clusterId === log.clusterId && look.backups[0]!.index > log.index;
+}
+
+/** Returns the final backup of the log's epoch. */
+export function finalOf(look: Look, log: Log): BackupFile | undefined {
+  const epoch = recordOf(look, log)?.epoch;
+  const newest = look.backups.find((one) => one.epoch === epoch);
+  return newest?.isFinal === true ? newest : undefined;
+}
+
+/** Whether a final backup has all acknowledged writes of the log. Its leader took no more. */
+export function isSavedFinally(look: Look, log: Log): boolean {
+  const final = finalOf(look, log);
+  return final !== undefined && (final.index >= log.index || final.term >= log.term);
+}
+
+/** Whether a new cluster would gain nothing from the log. */
+export function addsNothing(look: Look, log: Log): boolean {
+  if (log.index === 0 || isOutdated(look, log) || isSavedFinally(look, log)) return true;
+  return newestOwner(look)?.clusterId === log.clusterId && look.backups[0]!.index >= log.index;
+}
+
+/** Whether a later epoch has begun with all acknowledged writes of this outdated log. */
+export function isKept(look: Look, log: Log): boolean {
+  if (log.index === 0) return true;
+  const finalIndex = isSavedFinally(look, log) ? finalOf(look, log)!.index : Infinity;
+  return look.records.some(({ epoch, clusterId, term, parent, keptIndex }) => {
+    if (!look.backups.some((one) => one.epoch === epoch)) return false;
+    // The other of two voters has continued alone.
+    if (clusterId === log.clusterId) return term > log.term;
+    return parent === log.clusterId && keptIndex >= Math.min(log.index, finalIndex);
+  });
+}

@@ -1,0 +1,94 @@
+/** Looks at a storage, and measures for how long its owner has been silent. */
+import { createHash } from 'node:crypto';
+import { HoldfastError } from '../base/index.ts';
+import { KEEP_NEWEST, markPrefix, ownerName, type Catalog } from './catalog.ts';
+import { checkName, sleep, type BackupContext } from './context.ts';
+import { SAME_KEY_MS } from './heartbeat.ts';
+import { recordIn, type OwnerRecord } from './record.ts';
+import type { Look } from './standing.ts';
+
+const PROBE = 'probe';
+const HASH_CHARS = 12;
+
+export class StorageWatch {
+  /** The last look that has succeeded. */
+  last: Look | undefined;
+  readonly #context: BackupContext;
+  /** Defined while the storage is being proved, and once it is. */
+  #proof: Promise<void> | undefined;
+  /** The last mark of the owner's present text, and since when it has been the last. */
+  #seen: { readonly mark: string; readonly sinceMs: number } | undefined;
+
+  constructor(context: BackupContext) {
+    this.#context = context;
+  }
+
+  /** @throws HoldfastError `invalid-argument` for a storage that breaks its contract */
+  async look(signal: AbortSignal): Promise<Look> {
+    const { storage, environment } = this.#context;
+    const seen = this.#seen;
+    this.interrupt();
+    await (this.#proof ??= this.#prove());
+    const askedAtMs = environment.now();
+    const catalog = await storage.catalog(signal);
+    const [epoch] = catalog.owners;
+    const [text, earlier] = await Promise.all([
+      epoch === undefined ? '' : this.#read(epoch, signal),
+      this.#earlierRecords(catalog, signal),
+    ]);
+    const records = epoch === undefined ? [] : [recordIn(epoch, text), ...earlier];
+    checkName(this.#context, records[0]?.clusterName ?? '');
+    const hash = createHash('sha256').update(text).digest('hex').slice(0, HASH_CHARS);
+    const prefix = markPrefix(epoch ?? 0, hash);
+    let markCount = 0;
+    while (catalog.marks.includes(prefix + (markCount + 1))) markCount++;
+    const mark = prefix + markCount;
+    this.#seen = seen?.mark === mark ? seen : { mark, sinceMs: environment.now() };
+    const watchedMs = Math.max(0, askedAtMs - this.#seen.sinceMs);
+    this.last = { ...catalog, records, markPrefix: prefix, markCount, watchedMs };
+    return this.last;
+  }
+
+  /** Begins the watch anew. An outage of the storage must not count as the owner's silence. */
+  interrupt(): void {
+    this.#seen = undefined;
+  }
+
+  /** Reads each only once after its epoch is over. */
+  #earlierRecords({ owners, backups }: Catalog, signal: AbortSignal): Promise<OwnerRecord[]> {
+    const known = this.last?.records.slice(1) ?? [];
+    const wanted = owners.filter((epoch, at) => at < KEEP_NEWEST || epoch === backups[0]?.epoch);
+    const recordOf = async (epoch: number): Promise<OwnerRecord> =>
+      known.find((one) => one.epoch === epoch) ?? recordIn(epoch, await this.#read(epoch, signal));
+    return Promise.all(wanted.slice(1).map(recordOf));
+  }
+
+  async #read(epoch: number, signal: AbortSignal): Promise<string> {
+    const chunks: Uint8Array[] = [];
+    await this.#context.storage.read(ownerName(epoch), (chunk) => chunks.push(chunk), signal);
+    return Buffer.concat(chunks).toString();
+  }
+
+  async #prove(): Promise<void> {
+    const { storage, isCustom, closed } = this.#context;
+    try {
+      await this.#checkCondition();
+      if (isCustom === true) await storage.checkRoundTrip(closed);
+    } catch (error) {
+      this.#proof = undefined;
+      throw error;
+    }
+  }
+
+  /** Some S3 services accept the condition of a write, and ignore it. */
+  async #checkCondition(): Promise<void> {
+    const { storage, closed } = this.#context;
+    const create = (): Promise<boolean> => storage.create(PROBE, PROBE, closed);
+    const createLater = (): Promise<boolean> =>
+      sleep(this.#context, SAME_KEY_MS, closed).then(create);
+    if (!(await create()) || !(await create().catch(createLater))) return;
+    const rule = 'it has no conditional writes (If-None-Match), which keep a second cluster out';
+    const remedy = 'use one of the providers in docs/reference/backup-storage.md';
+    throw new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
+  }
+}

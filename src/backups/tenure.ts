@@ -1,0 +1,162 @@
+/** A node's time as the leader: it keeps the storage owned, and has the backups saved. */
+import { HoldfastError, type BackupStatus } from '../base/index.ts';
+import { WITHOUT_PEERS, type GateView } from '../replica/index.ts';
+import { yieldedOf } from './catalog.ts';
+import { sleep, within, type BackupContext } from './context.ts';
+import { SILENCE_MS, type WaitReason } from './gate.ts';
+import type { Gatekeeper, Outcome } from './gatekeeper.ts';
+import { HEARTBEAT_MS } from './heartbeat.ts';
+import { strangerError, TWO_CLUSTERS } from './messages.ts';
+import { logOf, Saver, type BackupSource } from './saver.ts';
+import type { Look } from './standing.ts';
+
+const POLL_MS = 10;
+const RETRY_MS = 250;
+/** A process that was blocked reads its waiting messages within this time. */
+const NEWS_MS = 50;
+/** A claim that is not silent after this long is that of a cluster that runs. */
+const RIVAL_MS = SILENCE_MS.leader + HEARTBEAT_MS;
+
+export interface Admission {
+  readonly isAdmitted: () => boolean;
+  readonly admit: () => void;
+  readonly dismiss: (outcome: Outcome) => void;
+}
+
+export class Tenure {
+  readonly #context: BackupContext;
+  readonly #gate: Gatekeeper;
+  readonly #source: BackupSource;
+  readonly #saver: Saver;
+  /** This cluster's epoch; undefined while it is not known to own the storage. */
+  #epoch: number | undefined;
+  #behindSinceMs = Infinity;
+  #otherCluster = '';
+  /** The file that a stopping leader has saved while it did not own the storage. */
+  #aside: string | undefined;
+
+  constructor(context: BackupContext, gate: Gatekeeper, source: BackupSource) {
+    this.#context = context;
+    this.#gate = gate;
+    this.#source = source;
+    this.#saver = new Saver(context, source, () =>
+      gate.heartbeat.isRecorded ? this.#epoch : undefined,
+    );
+  }
+
+  status(): Pick<BackupStatus, 'savedAt' | 'lagMs' | 'otherCluster'> {
+    return { ...this.#saver.status(), otherCluster: this.#otherCluster };
+  }
+
+  /** Works until the signal aborts. */
+  run(admission: Admission, signal: AbortSignal): void {
+    const loops = [this.#keepOwning(admission, signal), this.#saver.keepSaving(signal)];
+    Promise.all(loops).catch(() => undefined);
+  }
+
+  /** Saves all entries up to the present end of the log. The node must accept no more writes. */
+  async saveLast(isFinal: boolean, signal: AbortSignal): Promise<void> {
+    const { node } = this.#source;
+    const { lastIndex, role, term } = node.status();
+    const index = role === 'stopped' ? node.appliedIndex : lastIndex;
+    while (node.appliedIndex < index) await sleep(this.#context, POLL_MS, signal);
+    await within([signal], (own) => this.#ownAndSave(isFinal, index, own));
+    // If this process was blocked, another leader may have undone the seal.
+    await sleep(this.#context, NEWS_MS, signal);
+    if (node.status().term !== term)
+      throw new HoldfastError('not-leader', 'the leader has changed');
+  }
+
+  async #ownAndSave(isFinal: boolean, index: number, signal: AbortSignal): Promise<void> {
+    const log = { ...logOf(this.#source), index };
+    const view = (): GateView => ({ ...WITHOUT_PEERS, node: 'stopping', log });
+    const waits = async (reason: WaitReason, failure: unknown): Promise<void> => {
+      this.#waits(reason, failure);
+      if (reason === 'deposed') throw deposedError();
+      if (reason !== 'owner' && reason !== 'two-clusters') return;
+      this.#aside ??= await this.#saver.saveYielded(signal);
+    };
+    const { decision, look } = await this.#gate.pass({ view, waits }, signal);
+    if (decision.type === 'ended') return;
+    this.#own(look!, signal);
+    while (!this.#gate.heartbeat.isRecorded) await sleep(this.#context, POLL_MS, signal);
+    await this.#saver.save(this.#epoch!, isFinal, signal);
+    if (this.#aside !== undefined) await this.#context.storage.delete(this.#aside, signal);
+  }
+
+  async #keepOwning(admission: Admission, signal: AbortSignal): Promise<void> {
+    const view = (): GateView => ({
+      ...WITHOUT_PEERS,
+      node: admission.isAdmitted() ? 'serving' : 'sealed',
+      log: logOf(this.#source),
+      mayRecover: this.#gate.host?.mayRecover() === true,
+    });
+    const waits = async (reason: WaitReason, failure: unknown): Promise<void> => {
+      this.#waits(reason, failure);
+      if (reason === 'two-clusters') await this.#leaveTrace(signal);
+    };
+    for (;;) {
+      const outcome = await this.#gate.pass({ view, waits }, signal);
+      const mayServe = outcome.decision.type === 'resume';
+      const isDismissed = !mayServe && (await this.#stillLeads());
+      signal.throwIfAborted();
+      if (isDismissed) return admission.dismiss(outcome);
+      if (mayServe) admission.admit();
+      const look = mayServe ? outcome.look : undefined;
+      if (look !== undefined) this.#own(look, signal);
+      if (look !== undefined) this.#deleteOldMarks(look, signal).catch(() => undefined);
+      await sleep(this.#context, look === undefined ? RETRY_MS : HEARTBEAT_MS, signal);
+    }
+  }
+
+  #own(look: Look, signal: AbortSignal): void {
+    this.#gate.hold(look, logOf(this.#source).clusterId, signal);
+    this.#epoch = look.records[0]!.epoch;
+    this.#behindSinceMs = Infinity;
+    this.#otherCluster = '';
+    this.#saver.found(look.backups[0]);
+    this.#context.report('own', undefined);
+  }
+
+  #waits(reason: WaitReason, failure: unknown): void {
+    const { environment, storage, report } = this.#context;
+    this.#epoch = undefined;
+    if (reason === 'storage') return report('access', failure);
+    this.#gate.heartbeat.release();
+    if (reason === 'deposed') return report('own', deposedError());
+    this.#behindSinceMs = Math.min(this.#behindSinceMs, environment.now());
+    if (reason === 'owner' && environment.now() - this.#behindSinceMs < RIVAL_MS) return;
+    const look = this.#gate.watch.last!;
+    const other = `another cluster, last seen on ${look.records[0]?.host}`;
+    this.#otherCluster = `${storage.address} belongs to ${other}`;
+    const harm = 'the two share neither data nor locks, and this one saves no backups';
+    const hasOtherSecret = reason === 'foreign' && look.records[0]!.secrets.length > 0;
+    const remedy = hasOtherSecret ? strangerError('It', 'secret', look).message : TWO_CLUSTERS;
+    report('own', new HoldfastError('wrong-cluster', `it belongs to ${other}: ${harm}. ${remedy}`));
+  }
+
+  /** After a crash, the other cluster's backups replace this one's data. A file then shows that. */
+  async #leaveTrace(signal: AbortSignal): Promise<void> {
+    const { host, watch } = this.#gate;
+    const hasTrace = yieldedOf(watch.last!, logOf(this.#source).clusterId).length > 0;
+    if (host === undefined || hasTrace) return;
+    await this.#context.attempt('save', signal, () => this.#saver.saveYielded(signal));
+  }
+
+  /** The backups of the next leader are ahead of a deposed one too. */
+  async #stillLeads(): Promise<boolean> {
+    const { node } = this.#source;
+    const error = await new Promise((resolve) => node.readBarrier('linearizable', resolve));
+    return error === undefined && node.status().role === 'leader';
+  }
+
+  async #deleteOldMarks({ marks, markPrefix }: Look, signal: AbortSignal): Promise<void> {
+    for (const name of marks) {
+      if (!name.startsWith(markPrefix)) await this.#context.storage.delete(name, signal);
+    }
+  }
+}
+
+function deposedError(): HoldfastError {
+  return new HoldfastError('not-leader', 'the newest backup has writes that this node lacks');
+}

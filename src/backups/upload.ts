@@ -1,0 +1,67 @@
+/** Streams a state into a file of the storage. */
+import { HoldfastError, MIB, yieldedText } from '../base/index.ts';
+import type { NodeId } from '../node/index.ts';
+import { encodeBackup } from '../protocol/index.ts';
+import type { RegistryStateMachine } from '../registry/index.ts';
+import { yieldedName, yieldedOf } from './catalog.ts';
+import { dateOf, type BackupContext } from './context.ts';
+import { STALL_MS } from './timed-storage.ts';
+
+/** A state that is whole, and the index of its last entry. */
+export interface WholeState {
+  readonly registry: RegistryStateMachine;
+  readonly clusterId: string;
+  readonly node: NodeId;
+  readonly index: number;
+}
+
+/** Takes its snapshot before it returns. */
+export async function upload(
+  context: BackupContext,
+  name: string,
+  { registry, ...position }: WholeState,
+  signal: AbortSignal,
+): Promise<void> {
+  const { environment, storage, clusterName, maxGrowthBytes } = context;
+  const { revision, time, changedBytes } = registry.view;
+  const snapshot = registry.snapshotChunks();
+  // Closing a generator that has not started would not release the snapshot.
+  let next = snapshot.next();
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (; next.done !== true; next = snapshot.next()) {
+      yield next.value;
+      await new Promise<void>((resolve) => environment.defer(resolve));
+      if (registry.view.changedBytes - changedBytes <= maxGrowthBytes) continue;
+      throw new HoldfastError('overrun', 'the state has changed by maxBackupGrowthBytes meanwhile');
+    }
+  }
+  const origin = { clusterName, ...position, revision, time, savedAt: dateOf(context) };
+  const stallMs = registry.snapshotBytes < MIB ? undefined : STALL_MS;
+  try {
+    await storage.write(name, encodeBackup(origin, chunks()), signal, stallMs);
+  } finally {
+    snapshot.return?.();
+  }
+}
+
+/**
+ * Saves the state of a cluster that has lost the storage, unless another member has. Thinning
+ * leaves that file alone. Resolves to its name.
+ */
+export async function uploadYielded(
+  context: BackupContext,
+  withState: <T>(use: (state: WholeState) => Promise<T>) => Promise<T>,
+  signal: AbortSignal,
+): Promise<string> {
+  const { storage, environment } = context;
+  const catalog = await storage.catalog(signal);
+  return await withState(async (state) => {
+    const { clusterId, index } = state;
+    const found = yieldedOf(catalog, clusterId).find((one) => one.index >= index);
+    if (found !== undefined) return found.name;
+    const name = yieldedName(catalog.owners[0] ?? 0, clusterId, index);
+    await upload(context, name, state, signal);
+    environment.log('error', yieldedText(`${storage.address}/${name}`));
+    return name;
+  });
+}

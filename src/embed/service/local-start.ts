@@ -1,0 +1,123 @@
+/** What the holder of one machine does before its node starts: the gate, and the first state. */
+import { createHash } from 'node:crypto';
+import { hostname } from 'node:os';
+import type { AutoBackups } from '../../backups/index.ts';
+import { HoldfastError } from '../../base/index.ts';
+import type { LogStore } from '../../log-store/index.ts';
+import type { Environment } from '../../node/index.ts';
+import { chooseOrigin, IdleStore, OWN_SEED_ADDRESS } from '../../replica/index.ts';
+import { readStoredMember, WITHOUT_PEERS, writeOrigin } from '../../replica/index.ts';
+import type { GateView, LogPosition, StoreOwner, Verdict } from '../../replica/index.ts';
+import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
+import { dateNow, onAbort } from '../../system/index.ts';
+import { restoreForReplica } from '../restore.ts';
+
+/** A shorter downtime is a takeover, in which the cluster has not ceased to serve. */
+const TAKEOVER_MS = 500;
+const [FIRST_WARNING_MS, NEXT_WARNING_MS] = [3_000, 30_000];
+
+interface LocalOptions extends StoreOwner {
+  /** The data directory. */
+  readonly place: string;
+  readonly backups: AutoBackups | undefined;
+  readonly restore: string | undefined;
+  readonly createUntil: number;
+  /** Stops the running node. The next call then starts one again, after the gate. */
+  readonly stopNode: () => void;
+}
+
+export class LocalStart {
+  readonly #options: LocalOptions;
+  readonly #environment: Environment;
+
+  constructor(options: LocalOptions, environment: Environment) {
+    this.#options = options;
+    this.#environment = environment;
+    options.backups?.guard({
+      name: createHash('sha256').update(`${hostname()} ${options.place}`).digest('base64url'),
+      addresses: () => [],
+      mayRecover: () => false,
+      dismissed: options.stopNode,
+    });
+  }
+
+  /**
+   * Follows `create`, `backups` and `restore`.
+   * @param downtimeMs how long no node has run on the store
+   */
+  async prepare(store: LogStore, downtimeMs: number, signal: AbortSignal): Promise<void> {
+    const { backups, restore, createUntil } = this.#options;
+    const mayCreate = dateNow() < createUntil;
+    if (backups === undefined && restore === undefined && mayCreate) return;
+    const idle = new IdleStore(store, this.#environment);
+    const ignoreAbort = onAbort(signal, () => backups?.close());
+    try {
+      const content = await this.#check(idle, downtimeMs, signal).finally(() => idle.release());
+      if (content !== 'data') await this.#begin(store, mayCreate || content === 'reverted', signal);
+      backups?.admit(true);
+    } catch (error) {
+      checkNotAborted(signal);
+      throw error;
+    } finally {
+      ignoreAbort();
+    }
+  }
+
+  /** Resolves to what the store holds once it is known not to be out of date. */
+  async #check(
+    idle: IdleStore,
+    downtimeMs: number,
+    signal: AbortSignal,
+  ): Promise<'data' | 'nothing' | 'reverted'> {
+    // That error is about a store that a person has restored, which the node takes.
+    const stored = await readStoredMember(idle, this.#environment).catch((error: HoldfastError) => {
+      if (error.code !== 'configuration-mismatch') throw error;
+    });
+    if (stored === undefined) return 'data';
+    if (stored.log === undefined) return 'nothing';
+    if (downtimeMs < TAKEOVER_MS && this.#options.backups?.isAdmitted === true) return 'data';
+    const verdict = await this.#pass(stored.log, signal);
+    if (verdict?.type !== 'yield') return 'data';
+    await idle.edit(verdict, this.#options);
+    await idle.empty();
+    return 'reverted';
+  }
+
+  async #begin(store: LogStore, mayCreate: boolean, signal: AbortSignal): Promise<void> {
+    const { backups, restore: file, place, id, clusterName } = this.#options;
+    const facts = { mode: 'local', mayCreate, hasFile: file !== undefined } as const;
+    if (chooseOrigin({ ...facts, hasBackup: backups !== undefined }) === 'blocked') {
+      const rule = `${place} has no data, and \`create\` (HOLDFAST_CREATE) allows no new store`;
+      const remedy =
+        'check that its volume is mounted. If that is lost, start once without `create`';
+      throw new HoldfastError('data-directory', `${rule}: ${remedy}`);
+    }
+    await this.#pass(undefined, signal);
+    const peers = { [id]: OWN_SEED_ADDRESS };
+    const writers = {
+      backup: () => backups?.writeSeed(store, id),
+      file: () => restoreForReplica({ file: file!, store, id, clusterName, peers }),
+      empty: () => undefined,
+    };
+    const hasBackup = backups?.hasBackup === true;
+    const origin = await writeOrigin({ ...facts, hasBackup }, writers, this.#environment);
+    if (origin === 'file') {
+      this.#environment.log('warn', `${place} had no data, so it begins from the backup ${file}`);
+    }
+  }
+
+  /** Resolves to undefined without backups. The only voter of a cluster counts as its leader. */
+  async #pass(log: LogPosition | undefined, signal: AbortSignal): Promise<Verdict | undefined> {
+    const environment = this.#environment;
+    const view: GateView = { ...WITHOUT_PEERS, node: log ? 'sealed' : 'none', log };
+    let warnAtMs = environment.now() + FIRST_WARNING_MS;
+    const waits = (reason: string): void => {
+      if (reason === '' || environment.now() < warnAtMs) return;
+      warnAtMs += NEXT_WARNING_MS;
+      environment.log('warn', `the start waits: ${reason}`);
+    };
+    const verdict = await this.#options.backups?.pass(() => view, waits, signal);
+    if (verdict?.type === 'fail') throw verdict.error;
+    return verdict;
+  }
+}
