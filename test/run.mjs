@@ -94,6 +94,7 @@ const LONG = [
   'test/docs/replicas.test.ts',
   'test/docs/your-locks.test.ts',
   'test/embed/auto-backups.test.ts',
+  'test/embed/backup-owners.test.ts',
   'test/embed/backup.test.ts',
   'test/embed/cut-off-nodes.test.ts',
   'test/embed/dates.test.ts',

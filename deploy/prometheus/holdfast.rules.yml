@@ -89,6 +89,17 @@ groups:
             The member cannot take over at once if the leader fails. Compare its disk latency and CPU usage with those of
             the other nodes. After a long absence, a member first receives a snapshot and then catches up automatically.
 
+      - alert: HoldfastClusterYielded
+        expr: max by (job, file) (holdfast_auto_backup_yielded == 1)
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastclusteryielded
+          summary: 'A cluster of {{ $labels.job }} has lost its backups to another one'
+          description: >-
+            {{ $labels.file }}, beside the backups, has its state, with writes that the running cluster may lack.
+            Take what you need from that file, and then delete it.
+
       - alert: HoldfastTwoClusters
         expr: max by (job) (holdfast_replica_other_cluster == 1 or holdfast_auto_backup_other_cluster == 1)
         labels:

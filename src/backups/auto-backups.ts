@@ -12,7 +12,7 @@ import { strangerError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
 import { Restorer } from './restorer.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
-import { addsNothing, finalOf, isBehind, isKept, isOutdated, recordOf } from './standing.ts';
+import { addsNothing, hasFinalWith, isBehind, isKept, isOutdated, recordOf } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tenure } from './tenure.ts';
 import { uploadYielded } from './upload.ts';
@@ -33,6 +33,8 @@ export class AutoBackups implements ReplicaBackups {
   /** Defined while the node leads, and is not about to stop. */
   #leading: { readonly tenure: Tenure; readonly ended: AbortController } | undefined;
   #seal: Seal = 'open';
+  /** See `GateView`. Defined while the seal is `closing`. */
+  #sealedIndex: number | undefined;
 
   /** @param newMachine returns an empty state with this program's machines */
   constructor(
@@ -100,6 +102,8 @@ export class AutoBackups implements ReplicaBackups {
   }
 
   seal(isSealed: boolean): void {
+    if (!isSealed) this.#sealedIndex = undefined;
+    else this.#sealedIndex ??= this.#source && logOf(this.#source).index;
     // The final backup of an undone stop may still arrive, and would end the epoch.
     if (isSealed || this.#seal === 'closing') this.#enter(isSealed ? 'closing' : 'gated');
   }
@@ -155,7 +159,7 @@ export class AutoBackups implements ReplicaBackups {
       if (source === undefined) continue;
       const tenure = new Tenure(this.#context, this.#gate, source);
       const save = (): Promise<void> =>
-        tenure.saveLast(isFinal, signal).catch((error: unknown) => {
+        tenure.saveLast(isFinal, this.#sealedIndex, signal).catch((error: unknown) => {
           if (!this.#isOvertaken(source)) throw error;
         });
       if (await this.#context.attempt('save', signal, save)) return;
@@ -175,7 +179,7 @@ export class AutoBackups implements ReplicaBackups {
     const look = await this.#gate.watch.look(closed).catch(() => undefined);
     if (look === undefined) return false;
     const log = logOf(source);
-    if ((finalOf(look, log)?.index ?? -1) >= log.index) return true;
+    if (hasFinalWith(look, log, this.#sealedIndex)) return true;
     const applied = { ...log, index: source.node.appliedIndex };
     const epoch = recordOf(look, log)?.epoch;
     if (!rescues || epoch === undefined) return false;

@@ -6,7 +6,7 @@
 import { wasRecoveredFrom } from '../base/index.ts';
 import { chooseOrigin, type GateView, type Yield } from '../replica/index.ts';
 import type { OwnerRecord, Start } from './record.ts';
-import { addsNothing, finalOf, hasEnded, isBehind, isKept, isOutdated } from './standing.ts';
+import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
 import { isSavedFinally, newestOwner, recordOf, type Log, type Look } from './standing.ts';
 
 /** A mark stands for this much silence, which one process has watched without a failed call. */
@@ -60,7 +60,7 @@ export function decide(look: Look | 'failed', own: Candidate): Decision {
   const { node, log, peers } = own;
   const opens = peers.running === 'none' ? RESUME : wait('election');
   if (look === 'failed') return node === 'sealed' || node === 'closed' ? opens : wait('storage');
-  if (node === 'stopping' && (finalOf(look, log!)?.index ?? -1) >= log!.index) {
+  if (node === 'stopping' && hasFinalWith(look, log!, own.sealedIndex)) {
     return { type: 'ended' };
   }
   const stranger = strangerTo(look, own);
@@ -117,7 +117,9 @@ function asLeader(look: Look, own: Candidate, log: Log): Decision {
   }
   if (top === undefined || hasEnded(look)) return claim('resume');
   if (recordOf(look, log) !== top) return untilSilent(look, SILENCE_MS.leader) ?? claim('resume');
-  return own.node !== 'sealed' || top.claim === own.claim?.id ? RESUME : claim('resume');
+  if (own.node !== 'sealed' || top.claim === own.claim?.id) return RESUME;
+  // One machine undoes no stop, so its heartbeat suffices while nobody waits for its silence.
+  return top.members.length === 0 && look.markCount === 0 ? RESUME : claim('resume');
 }
 
 function withoutLeader(look: Look, own: Candidate): Decision {

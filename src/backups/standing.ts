@@ -61,10 +61,15 @@ export function isBehind(look: Look, log: Log): boolean {
 }
 
 /** Returns the final backup of the log's epoch. */
-export function finalOf(look: Look, log: Log): BackupFile | undefined {
+function finalOf(look: Look, log: Log): BackupFile | undefined {
   const epoch = recordOf(look, log)?.epoch;
   const newest = look.backups.find((one) => one.epoch === epoch);
   return newest?.isFinal === true ? newest : undefined;
+}
+
+/** Whether the final backup of the log's epoch goes up to this index. */
+export function hasFinalWith(look: Look, log: Log, index: number = log.index): boolean {
+  return (finalOf(look, log)?.index ?? -1) >= index;
 }
 
 /** Whether a final backup has all acknowledged writes of the log. Its leader took no more. */

@@ -55,21 +55,29 @@ export class Tenure {
   }
 
   /** Saves all entries up to the present end of the log. The node must accept no more writes. */
-  async saveLast(isFinal: boolean, signal: AbortSignal): Promise<void> {
+  async saveLast(
+    isFinal: boolean,
+    sealedIndex: number | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { node } = this.#source;
     const { lastIndex, role, term } = node.status();
     const index = role === 'stopped' ? node.appliedIndex : lastIndex;
     while (node.appliedIndex < index) await sleep(this.#context, POLL_MS, signal);
-    await within([signal], (own) => this.#ownAndSave(isFinal, index, own));
+    const view = (): GateView => ({
+      ...WITHOUT_PEERS,
+      node: 'stopping',
+      log: logOf(this.#source),
+      sealedIndex,
+    });
+    await within([signal], (own) => this.#ownAndSave(isFinal, view, own));
     // If this process was blocked, another leader may have undone the seal.
     await sleep(this.#context, NEWS_MS, signal);
     if (node.status().term !== term)
       throw new HoldfastError('not-leader', 'the leader has changed');
   }
 
-  async #ownAndSave(isFinal: boolean, index: number, signal: AbortSignal): Promise<void> {
-    const log = { ...logOf(this.#source), index };
-    const view = (): GateView => ({ ...WITHOUT_PEERS, node: 'stopping', log });
+  async #ownAndSave(isFinal: boolean, view: () => GateView, signal: AbortSignal): Promise<void> {
     const waits = async (reason: WaitReason, failure: unknown): Promise<void> => {
       this.#waits(reason, failure);
       if (reason === 'deposed') throw deposedError();

@@ -121,7 +121,8 @@ export class Closing {
     const ofMembers = members.map(({ id }) => this.#offers.get(id)?.offer);
     const isDue = [own, ...ofMembers].some((one) => one?.stop === 'due');
     const hasHeir = members.some(({ state }) => state === 'up');
-    const knowsAllAfterMs = ofMembers.includes(undefined) ? SILENT_MS : COLLECT_MS;
+    const lacksVoter = members.some(({ id, role }) => role === 'voter' && !this.#offers.has(id));
+    const knowsAllAfterMs = lacksVoter ? SILENT_MS : COLLECT_MS;
     const isUsed = offers.some(({ state, stop }) => state === 'up' || stop === 'draining');
     const phase = this.#phase;
     if (phase.type === 'open') {

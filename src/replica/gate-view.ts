@@ -17,6 +17,8 @@ export interface GateView {
    */
   readonly node: 'none' | 'closed' | 'leaderless' | 'sealed' | 'serving' | 'stopping';
   readonly log: LogPosition | undefined;
+  /** Where the log ended when the stop of all sealed it. Later leaders add no client's write. */
+  readonly sealedIndex?: number | undefined;
   /** Whether it is one of two voters with ephemeral stores, and so has every committed entry. */
   readonly isHalf: boolean;
   /** Whether discovery has ever listed it, or it has `advertise`. Its store must work, too. */

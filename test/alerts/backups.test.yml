@@ -42,3 +42,24 @@ tests:
       - expr: *firing
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="HoldfastTwoClusters",job="sick"}', value: 1 }]
+
+  - name: HoldfastClusterYielded
+    interval: 1m
+    input_series:
+      - {
+          series: 'holdfast_auto_backup_yielded{job="sick",file="yielded-2-ab-9.hfb.gz"}',
+          values: '1x2',
+        }
+    promql_expr_test:
+      - expr: 'sum by (alertname, file) (ALERTS{alertstate="firing"})'
+        eval_time: 1m
+        exp_samples:
+          [
+            {
+              labels: '{alertname="HoldfastClusterYielded",file="yielded-2-ab-9.hfb.gz"}',
+              value: 1,
+            },
+          ]
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []

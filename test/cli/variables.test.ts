@@ -33,6 +33,7 @@ const SHARED: Record<string, [string, Record<string, unknown>]> = {
   RESTORE: ['restore', { '"a b.hfb"': 'a b.hfb' }],
   BACKUPS: ['backups', { 's3://bucket/shop': 's3://bucket/shop' }],
   BACKUP_INTERVAL: ['backupInterval', { '5m': '5m' }],
+  ADOPTS: ['adopts', { '0123456789abcdef': '0123456789abcdef' }],
   STORE: ['store', { sqlite: 'sqlite', level: 'level', file: 'file' }],
   DATA: ['data', { '~/shop': `${homedir()}/shop` }],
   SKIP_ENTRY: ['skipEntries', { '1-0-9f3a61c4, 2-0-9f3a61c4': ['1-0-9f3a61c4', '2-0-9f3a61c4'] }],

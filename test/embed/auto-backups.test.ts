@@ -1,59 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { describe, test, type TestContext } from 'node:test';
+import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { catalogOf, DirectoryStorage } from '../../src/backups/index.ts';
-import {
-  connect,
-  defineStateMachine,
-  Holdfast,
-  inspectBackup,
-  MemoryLogStore,
-} from '../../src/index.ts';
-import type { HoldfastNode, ReplicaOptions } from '../../src/index.ts';
+import { DirectoryStorage } from '../../src/backups/index.ts';
+import { connect, defineStateMachine, Holdfast, inspectBackup } from '../../src/index.ts';
 import { freeRange } from '../support/ports.ts';
-import { untilWith } from '../support/until.ts';
-
-const until = untilWith({ withinMs: 90_000, everyMs: 20 });
-const registry = { requestTimeout: '30s' };
-
-function site(t: TestContext) {
-  const root = mkdtempSync(join(tmpdir(), 'holdfast-backups-'));
-  const backups = join(root, 'backups');
-  const storage = new DirectoryStorage(backups);
-  const lines: string[] = [];
-  const ended = new AbortController();
-  const nodes: Promise<HoldfastNode | undefined>[] = [];
-  const common = { backups, registry, log: (_: string, line: string) => void lines.push(line) };
-  const keep = (node: Promise<HoldfastNode>) => (nodes.push(node.catch(() => undefined)), node);
-  t.after(async () => {
-    ended.abort();
-    for (const node of nodes) await (await node)?.stop({ handOver: 0 });
-    rmSync(root, { recursive: true, maxRetries: 5 });
-  });
-  const own = () => ({ ...common, store: new MemoryLogStore(), signal: ended.signal });
-  return {
-    root,
-    lines,
-    common,
-    storage,
-    replica: (discover: string, more: Partial<ReplicaOptions> = {}) =>
-      keep(Holdfast.start({ ...own(), discover, create: true, ...more })),
-    fixed: (more = {}) =>
-      keep(
-        Holdfast.start({ ...own(), id: 'a', listen: '127.0.0.1:0', backupInterval: 20, ...more }),
-      ),
-    saved: async () => catalogOf(await storage.list().catch(() => [])).backups,
-    logs: (wanted: RegExp) =>
-      until(
-        () => `${wanted} in ${lines.join('\n')}`,
-        () => lines.some((line) => wanted.test(line)),
-      ),
-  };
-}
+import { site, until } from './backup-site.ts';
 
 describe('saving and restoring', { concurrency: 3 }, () => {
   test('[AUTO-1] changes are saved and thinned out, and an unchanged state is not', async (t) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backupName, catalogOf, outdated } from '../../src/backups/catalog.ts';
+import { recordIn, recordText } from '../../src/backups/record.ts';
 
 const catalogWith = (names: string[]) => catalogOf(names.map((name) => ({ name, bytes: 1 })));
 
@@ -26,4 +27,23 @@ test('[AUTO-1] the rule keeps ten backups, and the last of 24 hours and of 30 da
   assert.deepEqual([kept.length, kept[0]!.slice(0, 13)], [10 + 19 + 29, '20300111T2330']);
   assert.equal(deleted.has('monday.hfb.gz'), false);
   assert.deepEqual(outdated(catalogWith(kept)), []);
+});
+
+test('[AUTO-17] marks and yielded files are no backups, and are not thinned out', () => {
+  const yielded = Array.from({ length: 20 }, (_, i) => `yielded-2-0123456789ab-${20 - i}.hfb.gz`);
+  const catalog = catalogWith(['quiet-2-0123456789ab-1', ...yielded.toReversed()]);
+  assert.deepEqual(
+    catalog.yielded.map(({ name }) => name),
+    yielded,
+  );
+  assert.deepEqual([catalog.marks.length, catalog.backups, outdated(catalog)], [1, [], []]);
+});
+
+test('[AUTO-4] a record keeps its fields, and a damaged one names nobody', () => {
+  const text =
+    '{"clusterName":"shop","clusterId":"c","host":"h","writer":"w","replica":"r","beat":3,' +
+    '"start":"begin","claim":"x","term":4,"parent":"p","keptIndex":5,"members":["a:1"],' +
+    '"secrets":["s"],"isDeployed":true}';
+  assert.equal(recordText(recordIn(1, text)), text);
+  assert.deepEqual(recordIn(1, '{"members":[7],"term":"x"}'), recordIn(1, text.slice(0, 30)));
 });

@@ -9,10 +9,11 @@ import { json, recordShapes } from './shapes.mjs';
 const OWN = '--secret-file secret.txt';
 const REPLICA = `--discover ${peers.a} --listen ${peers.a} --create true --store memory`;
 const BACKUPS = '--backups backups --backup-interval 1s --ephemeral --manual-recovery';
+const ADOPTS = '--adopts 0123456789abcdef';
 
 writeFileSync(join(directory, 'secret.txt'), SECRET);
 mkdirSync(join(directory, 'backups'));
-const node = start('holdfast', `serve ${REPLICA} ${BACKUPS} ${OWN} --hand-over 100ms`);
+const node = start('holdfast', `serve ${REPLICA} ${BACKUPS} ${ADOPTS} ${OWN} --hand-over 100ms`);
 
 await check('serve, config and other commands with a secret and backups', async () => {
   equal(await holdfast(`config --check ${REPLICA} ${BACKUPS} --insecure`), '');
@@ -37,6 +38,11 @@ await check('snapshot list, status and restore with the address of backups', asy
   equal(JSON.parse(await holdfast(`snapshot status backups/${name} -w json`)).keys, 1);
   const place = `--id r --peers r=${peers.b} --data restored`;
   equal(JSON.parse(await holdfast(`snapshot restore backups ${place} -w json`)).keys, 1);
+});
+
+await check('snapshot revert', async () => {
+  const [{ name }] = JSON.parse(await holdfast('snapshot list backups -w json'));
+  equal(JSON.parse(await holdfast(`snapshot revert backups/${name} -w json`)).former, name);
 });
 
 await check('jepsen-lite one-machine, replicas --backups, mutants --first-seed', async () => {

@@ -1,0 +1,166 @@
+/** Who may take a storage of backups, from the side of programs and commands. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
+import { DirectoryStorage } from '../../src/backups/index.ts';
+import { RouteSearch } from '../../src/embed/replica/route-search.ts';
+import { FileLogStore, Holdfast, inspectBackup, type ServiceOptions } from '../../src/index.ts';
+import { NodeLogger, systemEnvironment } from '../../src/node/index.ts';
+import { freeRange } from '../support/ports.ts';
+import { site, until } from './backup-site.ts';
+
+const [OLD, NEW] = ['3f9a1c7e5b2d8f406a1e9c3b7d5f2a80', '7c1d9e4a0b6f3825d7a94c1e8b2f6035'];
+const holdfast = (...words: string[]) => promisify(execFile)(process.execPath, [CLI, ...words]);
+const cases = new Map<string, (t: TestContext) => Promise<void>>();
+
+function services(t: TestContext, name: string) {
+  const own = site(t);
+  const service = (folder: string, more: ServiceOptions = {}) =>
+    Holdfast.service(name, {
+      ...own.common,
+      discover: 'local',
+      data: join(own.root, folder),
+      ...more,
+    });
+  /** Runs a short program, and waits for longer than a takeover takes. */
+  const count = async (folder: string, more?: ServiceOptions) => {
+    const node = service(folder, more);
+    const result = await node.registry.increment('count').finally(() => node.stop());
+    await sleep(300);
+    return result;
+  };
+  return { ...own, service, count };
+}
+
+cases.set('[AUTO-16] another secret fails, unless it overlaps or adopts', async (t) => {
+  const { count } = services(t, 'secrets');
+  await count('a', { secret: OLD });
+  const error = await count('b', { secret: NEW }).catch((thrown) => thrown);
+  const [, adopts] = /HOLDFAST_ADOPTS=(\w+)/.exec(error.message) ?? [];
+  await assert.rejects(count('b'), { code: 'configuration-mismatch' });
+  await assert.rejects(count('b', { secret: NEW, adopts: OLD }), /and not a secret/);
+  assert.equal(await count('b', { secret: NEW, adopts }), 2);
+  await assert.rejects(count('c', { secret: OLD, adopts }), /whose secret this process lacks/);
+  assert.equal(await count('c', { secret: [OLD, NEW] }), 3);
+});
+
+cases.set("[AUTO-16] a laptop does not take a deployed service's backups", async (t) => {
+  const { count, root, common } = services(t, 'laptop');
+  await count('a');
+  const entry = new URL('../../src/index.js', import.meta.url).href;
+  const program = `import('${entry}').then(({ Holdfast }) => Holdfast.service('laptop').start())`;
+  const options = { cwd: root, env: { HOLDFAST_BACKUPS: common.backups }, timeout: 60_000 };
+  const laptop = promisify(execFile)(process.execPath, ['-e', program], options);
+  await assert.rejects(laptop, /has the defaults for development/);
+});
+
+cases.set('[AUTO-17] an old copy of a disk saves its state, which all then name', async (t) => {
+  const { count, service, root, lines, storage } = services(t, 'copies');
+  await count('a');
+  cpSync(join(root, 'a'), join(root, 'copy'), { recursive: true });
+  await count('a');
+  await assert.rejects(count('copy'), /is out of date.* saved as .*yielded-/);
+  await using next = service('b');
+  await next.start();
+  const file = await until('the status', () => next.status().node?.backups?.yielded);
+  assert.equal((await inspectBackup(join(storage.address, file))).keys, 1);
+  assert.doesNotMatch(lines.join('\n'), /no write is lost/);
+  const metric = next.metrics().find(({ name }) => name === 'holdfast_auto_backup_yielded');
+  assert.deepEqual(metric?.samples, [{ labels: { file }, value: 1 }]);
+  const target = ['--endpoints', next.status().node!.address];
+  assert.ok((await holdfast('status', ...target)).stderr.includes(file));
+});
+
+cases.set(
+  '[AUTO-17] a service that has resumed blindly ends when it sees a successor',
+  async (t) => {
+    const { count, service, storage } = services(t, 'blind');
+    await count('a');
+    await count('b');
+    storage.list = () => Promise.reject(new Error('away'));
+    await using old = service('a', { backups: storage });
+    await old.start();
+    await old.registry.put('only here', '');
+    Reflect.deleteProperty(storage, 'list');
+    const [, file = ''] = /saved as (\S+\.gz)/.exec((await old.stopped)!.message) ?? [];
+    assert.equal((await inspectBackup(file)).keys, 2);
+  },
+);
+
+cases.set('[AUTO-18] a failed final backup is the result of the stop', async (t) => {
+  const ways = ['local', await freeRange()].map(async (discover, i) => {
+    const { service, storage } = services(t, `failing-${i}`);
+    const ofReplica = i === 1 && { ephemeral: true, handOver: '1s' };
+    const node = service('a', { discover, backups: storage, ...ofReplica });
+    await node.start();
+    storage.write = () => Promise.reject(new Error('full'));
+    await node.stop();
+    assert.match((await node.stopped)?.message ?? '', /no (last|final) backup was saved/);
+  });
+  await Promise.all(ways);
+});
+
+cases.set('[AUTO-19] a replica joins although its discovery lists nobody', async (t) => {
+  const { replica } = site(t);
+  const blue = await replica(await freeRange(), { secret: OLD });
+  await blue.registry.increment('count');
+  const listen = `127.0.0.1:${/\d+/.exec(await freeRange())![0]}`;
+  const green = await replica('', { secret: OLD, discover: () => [], listen });
+  assert.equal(await green.registry.increment('count'), 2);
+  assert.equal(green.status().clusterId, blue.status().clusterId);
+  const routes = new RouteSearch(7, undefined, systemEnvironment(new NodeLogger({})));
+  const own = await until('a route', () => routes.ownAddresses([blue.address])[0]);
+  assert.equal(own, '127.0.0.1:7');
+});
+
+cases.set('[AUTO-20] revert takes one machine back on its disk, and forth again', async (t) => {
+  const { count, saved, storage, logs } = services(t, 'reverted');
+  const revert = (name = '') => holdfast('snapshot', 'revert', join(storage.address, name));
+  await count('a', { secret: OLD });
+  const [first] = await saved();
+  for (const _ of [2, 3]) await count('a', { secret: OLD });
+  await assert.rejects(revert('absent.hfb.gz'), /has no such backup/);
+  const { stdout } = await revert(first!.name);
+  await assert.rejects(count('b'), /whose secret this process lacks/);
+  assert.equal(await count('a', { secret: OLD, create: false }), 2);
+  await logs(/has chosen it: writes after it are given up/);
+  await revert(/revert to (\S+)/.exec(stdout)![1]);
+  assert.equal(await count('a', { secret: OLD }), 4);
+  assert.doesNotMatch(JSON.stringify(await storage.list()), /yielded/);
+});
+
+cases.set(
+  '[AUTO-20] revert leaves a running replica alone, and then resets its disk',
+  async (t) => {
+    const { replica, saved, storage, root } = site(t);
+    const discover = `${await freeRange()}?expect=1`;
+    const start = () =>
+      replica(discover, { store: new FileLogStore({ path: join(root, 'disk') }) });
+    const old = await start();
+    const { name } = await until('a backup', async () => (await saved())[0]);
+    const revert = () => holdfast('snapshot', 'revert', join(storage.address, name));
+    const { modRevision } = await old.registry.put('mistake', '');
+    await assert.rejects(revert(), /the cluster still runs/);
+    await old.stop();
+    await revert();
+    const next = await start();
+    assert.equal(await next.registry.get('mistake'), undefined);
+    assert.ok((await next.registry.put('later', '')).modRevision > modRevision);
+  },
+);
+
+cases.set('[AUTO-5] a storage without conditional writes fails the first start', async (t) => {
+  const { count, replica, root } = services(t, 'careless');
+  const backups = Object.assign(new DirectoryStorage(root), { create: async () => true });
+  await assert.rejects(count('a', { backups }), /has no conditional writes/);
+  await assert.rejects(replica(await freeRange(), { backups }), /has no conditional writes/);
+});
+
+describe('owners of backups', { concurrency: 9 }, () => {
+  for (const [name, body] of cases) test(name, { timeout: 180_000 }, body);
+});
