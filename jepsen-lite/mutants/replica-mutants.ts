@@ -32,8 +32,8 @@ const bugs: readonly Mutant[] = [
     breaks: 'a replica bootstraps a cluster although discovery does not list that replica',
     foundBy: 'one-cluster',
     file: RULE,
-    text: 'if (!own.some((one) => discovered.includes(one)))',
-    replacement: 'if (false)',
+    text: 'isListed(view) ?',
+    replacement: 'true ?',
   },
   {
     id: 'bootstrap-lowest',

@@ -8,7 +8,7 @@ import type { ReplicaBackups, StoredState, Verdict } from '../replica/index.ts';
 import { contextOf, dateOf, sleep, type BackupContext, type BackupSettings } from './context.ts';
 import type { WaitReason } from './gate.ts';
 import { Gatekeeper, type Outcome } from './gatekeeper.ts';
-import { strangerError, waitText } from './messages.ts';
+import { outsiderError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
 import { Restorer } from './restorer.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
@@ -228,7 +228,7 @@ export class AutoBackups implements ReplicaBackups {
     if (decision.type === 'continue') return { type: 'continue', term: look!.records[0]!.term };
     if (decision.type !== 'fail') return { type: decision.type === 'begin' ? 'begin' : 'resume' };
     const { address } = this.#context.storage;
-    return { type: 'fail', error: strangerError(address, decision.reason, look!) };
+    return { type: 'fail', error: outsiderError(address, decision.reason, look!) };
   }
 
   #enter(seal: Seal): void {

@@ -26,7 +26,7 @@ export interface Candidate extends GateView {
 }
 
 /** Why a storage is not this process's to take. */
-export type Stranger = 'secret' | 'development';
+export type Outsider = 'secret' | 'development';
 
 export type WaitReason =
   | 'storage'
@@ -48,7 +48,7 @@ export type Decision =
   | { readonly type: 'mark' }
   | { readonly type: 'claim'; readonly start: Start }
   | { readonly type: 'wait'; readonly reason: WaitReason }
-  | { readonly type: 'fail'; readonly reason: Stranger }
+  | { readonly type: 'fail'; readonly reason: Outsider }
   | Yield;
 
 const RESUME: Decision = { type: 'resume' };
@@ -63,8 +63,8 @@ export function decide(look: Look | 'failed', own: Candidate): Decision {
   if (node === 'stopping' && hasFinalWith(look, log!, own.sealedIndex)) {
     return { type: 'ended' };
   }
-  const stranger = strangerTo(look, own);
-  if (stranger !== undefined) return asStranger(stranger, own);
+  const outsider = outsiderTo(look, own);
+  if (outsider !== undefined) return asOutsider(outsider, own);
   if (log !== undefined && isOutdated(look, log)) return asOutdated(look, own, log);
   if (node === 'closed') return opens;
   return leads(own) ? asLeader(look, own, log!) : withoutLeader(look, own);
@@ -74,7 +74,7 @@ export function leads({ node }: GateView): boolean {
   return node === 'sealed' || node === 'serving' || node === 'stopping';
 }
 
-function strangerTo(look: Look, own: Candidate): Stranger | undefined {
+function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   const [top] = look.records;
   if (top === undefined || recordOf(look, own.log) !== undefined) return undefined;
   const sharesSecret = top.secrets.some((one) => own.secrets.includes(one));
@@ -82,7 +82,7 @@ function strangerTo(look: Look, own: Candidate): Stranger | undefined {
   return top.isDeployed && !own.isDeployed ? 'development' : undefined;
 }
 
-function asStranger(reason: Stranger, { node, peers }: Candidate): Decision {
+function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {
   if (node === 'serving' || node === 'stopping') return wait('foreign');
   // During a rotation of secrets, a leader may accept this process before its record shows that.
   return peers.running === 'none' ? { type: 'fail', reason } : wait('election');

@@ -190,7 +190,7 @@ export class Gatekeeper {
     const view = run.view();
     return {
       ...view,
-      log: view.log && { ...view.log, founder: this.host?.name },
+      log: view.log && { ...view.log, bootstrapper: this.host?.name },
       claim: this.#claim && { id: this.#claim.record.claim, isFresh: this.#isFresh(run) },
       secrets: adopts === undefined ? secrets : [...secrets, adopts],
       isDeployed: isDevelopment !== true,

@@ -3,5 +3,5 @@ export { AutoBackups } from './auto-backups.ts';
 export { catalogOf, type BackupFile, type Catalog } from './catalog.ts';
 export { DirectoryStorage } from './directory-storage.ts';
 export { withGzip } from './gzip.ts';
-export { revert } from './revert.ts';
+export { revert, type Reversion } from './revert.ts';
 export type { BackupStorage, StoredFile } from './storage.ts';

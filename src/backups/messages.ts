@@ -1,6 +1,6 @@
 /** The texts of the gate. Only the log and errors have them, since they name the storage. */
 import { HoldfastError, messageOf } from '../base/index.ts';
-import { SILENCE_MS, type Stranger, type WaitReason } from './gate.ts';
+import { SILENCE_MS, type Outsider, type WaitReason } from './gate.ts';
 import type { Look } from './standing.ts';
 
 export const TWO_CLUSTERS = 'See "Two clusters" in docs/operators/how-to/backup.md';
@@ -24,7 +24,7 @@ export function waitText(
   );
 }
 
-export function strangerError(address: string, reason: Stranger, look: Look): HoldfastError {
+export function outsiderError(address: string, reason: Outsider, look: Look): HoldfastError {
   const { host, secrets } = look.records[0]!;
   const text = `${address} has the backups of a cluster on ${host}`;
   const own = 'give this one its own `backups` (HOLDFAST_BACKUPS)';

@@ -17,8 +17,8 @@ export interface Look extends Catalog {
   readonly watchedMs: number;
 }
 
-/** `founder` is the `name` of the `GatedHost`, if the log is that process's own. */
-export type Log = LogPosition & { readonly founder?: string | undefined };
+/** `bootstrapper` is the `name` of the `GatedHost`, if the log is that process's own. */
+export type Log = LogPosition & { readonly bootstrapper?: string | undefined };
 
 export function lastEpoch({ records, backups }: Look): number {
   return Math.max(records[0]?.epoch ?? 0, backups[0]?.epoch ?? 0);
@@ -36,7 +36,7 @@ export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord |
   if (named.length > 0) return named.find(({ term }) => term <= log.term);
   return records.find(({ clusterId, replica, parent }) => {
     if (clusterId !== '' || replica === '' || parent === log.clusterId) return false;
-    return replica === log.founder || wasBootstrappedBy(log.clusterId, [replica as NodeId]);
+    return replica === log.bootstrapper || wasBootstrappedBy(log.clusterId, [replica as NodeId]);
   });
 }
 

@@ -6,7 +6,7 @@ import { sleep, within, type BackupContext } from './context.ts';
 import { SILENCE_MS, type WaitReason } from './gate.ts';
 import type { Gatekeeper, Outcome } from './gatekeeper.ts';
 import { HEARTBEAT_MS } from './heartbeat.ts';
-import { strangerError, TWO_CLUSTERS } from './messages.ts';
+import { outsiderError, TWO_CLUSTERS } from './messages.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
 import type { Look } from './standing.ts';
 
@@ -139,7 +139,7 @@ export class Tenure {
     this.#otherCluster = `${storage.address} belongs to ${other}`;
     const harm = 'the two share neither data nor locks, and this one saves no backups';
     const hasOtherSecret = reason === 'foreign' && look.records[0]!.secrets.length > 0;
-    const remedy = hasOtherSecret ? strangerError('It', 'secret', look).message : TWO_CLUSTERS;
+    const remedy = hasOtherSecret ? outsiderError('It', 'secret', look).message : TWO_CLUSTERS;
     report('own', new HoldfastError('wrong-cluster', `it belongs to ${other}: ${harm}. ${remedy}`));
   }
 

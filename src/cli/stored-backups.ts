@@ -1,12 +1,10 @@
 /** Automatic backups for the command snapshot. Only `revertTo` writes to a storage. */
 import { stat } from 'node:fs/promises';
-import { hostname } from 'node:os';
-import { catalogOf, revert, type BackupStorage, type Catalog } from '../backups/index.ts';
+import { catalogOf, type BackupStorage, type Catalog } from '../backups/index.ts';
 import { HoldfastError, messageOf, NewerFormatError, oneLine } from '../base/index.ts';
 import { inspectBackup, type BackupReport, type BackupSource } from '../client/index.ts';
 import { checkBackupOptions } from '../embed/backup-options.ts';
-import { storageAt } from '../embed/open-backups.ts';
-import { NodeLogger, systemEnvironment } from '../node/index.ts';
+import { revertBackups, storageAt } from '../embed/open-backups.ts';
 
 const STALL_MS = 30_000;
 
@@ -32,9 +30,8 @@ export async function revertTo(
     throw new HoldfastError('invalid-argument', `${storage.address} has no such backup: ${remedy}`);
   }
   const report = await inspectBackup(read(storage, name));
-  const log = (_level: string, line: string): void => void process.stderr.write(`${line}\n`);
-  const environment = systemEnvironment(new NodeLogger({ log, logLevel: 'warn' }));
-  const former = await revert(storage, { ...report, name, host: hostname() }, environment);
+  const warn = (line: string): void => void process.stderr.write(`${line}\n`);
+  const former = await revertBackups(storage, { ...report, name }, warn);
   return { report, former };
 }
 

@@ -2,8 +2,8 @@
 import { hostname } from 'node:os';
 import { loadSdk } from '../../adapters/s3/client.ts';
 import { S3Storage } from '../../adapters/s3/s3-storage.ts';
-import type { AutoBackups, BackupStorage } from '../backups/index.ts';
-import type { Environment } from '../node/index.ts';
+import type { AutoBackups, BackupStorage, Reversion } from '../backups/index.ts';
+import { NodeLogger, systemEnvironment, type Environment } from '../node/index.ts';
 import { emptyRegistry } from '../server/index.ts';
 import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { checkPath } from '../system/typed-path.ts';
@@ -17,6 +17,17 @@ export async function storageAt(address: string): Promise<BackupStorage> {
   checkPath('backups', address);
   const { DirectoryStorage } = await onDemand.backups();
   return new DirectoryStorage(address);
+}
+
+/** See `revert`. */
+export async function revertBackups(
+  storage: BackupStorage,
+  file: Omit<Reversion, 'host'>,
+  warn: (line: string) => void,
+): Promise<string | undefined> {
+  const { revert } = await onDemand.backups();
+  const log = new NodeLogger({ log: (_level, line) => warn(line), logLevel: 'warn' });
+  return await revert(storage, { ...file, host: hostname() }, systemEnvironment(log));
 }
 
 /** Resolves to undefined without the option. The caller closes the result. */
