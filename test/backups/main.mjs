@@ -1,5 +1,5 @@
 /**
- * `npm run test:backups`: real processes on empty disks, with their backups in SeaweedFS.
+ * `npm run test:backups`: real processes, with their backups in SeaweedFS.
  * `-- --quick` has one `Recreate` in place of five.
  */
 import assert from 'node:assert/strict';
@@ -24,6 +24,8 @@ import { untilWith } from '../../dist/test/support/until.js';
 import { startSeaweed } from './seaweed.mjs';
 
 const RECREATES = process.argv.includes('--quick') ? 1 : 5;
+const START_LIMIT_MS = 20_000;
+const HEAL_MS = 90_000;
 const until = untilWith({ withinMs: 90_000, everyMs: 200 });
 const { signal } = new AbortController();
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-backups-'));
@@ -47,9 +49,10 @@ const uploads = async () =>
   (await admin.listMultipartUploads({ Bucket: 'bucket', Prefix: 'parts/' })).Uploads ?? [];
 const valueIn = async (registry, key) => (await registry.get(key))?.text();
 
+const newDisk = () => ({ HOLDFAST_DATA: mkdtempSync(join(directory, 'data-')) });
+
 function startReplica(env) {
-  const data = { HOLDFAST_DATA: mkdtempSync(join(directory, 'data-')) };
-  const child = fork('test/backups/replica.mjs', { env: { ...env, ...data }, silent: true });
+  const child = fork('test/backups/replica.mjs', { env: { ...newDisk(), ...env }, silent: true });
   guard.begun(child.pid);
   return Object.assign(child, { ended: once(child, 'exit').then(() => guard.ended(child.pid)) });
 }
@@ -97,7 +100,20 @@ async function deploy(t, name, count, variables) {
   };
 }
 
-/** Passes requests on to SeaweedFS, until the second part of an upload. */
+/** Kills the replicas and starts them again, as a liveness probe does, until one is ready. */
+async function deployWithProbe(t, name, count, deadline) {
+  const variables = { HOLDFAST_DISCOVER: await freeRange() };
+  while (Date.now() < deadline) {
+    const replicas = await deploy(t, name, count, variables);
+    const probedAt = Date.now() + START_LIMIT_MS;
+    await until('the probe', () => replicas.isReady() || Date.now() >= probedAt);
+    if (replicas.isReady()) return replicas;
+    await replicas.stop('SIGKILL');
+  }
+  return assert.fail('no replica has become ready');
+}
+
+/** Passes requests on to SeaweedFS, until `isCut` is set, as by the second part of an upload. */
 async function startProxy(t) {
   const state = { isCut: false };
   const server = createServer((from, to) => {
@@ -117,17 +133,21 @@ async function startProxy(t) {
 const OFTEN = { HOLDFAST_BACKUP_INTERVAL: '1s' };
 const cases = new Map();
 
-cases.set('[AUTO-3] after kill -9 of all, the saved writes return, and tokens grow', async (t) => {
+cases.set('[AUTO-3] after kill -9 of all, starts of 20 s restore, and tokens grow', async (t) => {
   const old = await deploy(t, 'killed', 3, OFTEN);
   const registry = await old.registry();
   await registry.put('a', 'saved');
   await old.saved();
   const { token } = await registry.acquire('lock');
   await old.stop('SIGKILL');
-  const next = await deploy(t, 'killed', 3);
+  const killedAt = Date.now();
+  const next = await deployWithProbe(t, 'killed', 3, killedAt + HEAL_MS);
   await next.logs(/s old\. It is not final/);
   const restored = await next.registry();
   assert.equal(await valueIn(restored, 'a'), 'saved');
+  await restored.put('a', 'served');
+  t.diagnostic(`it serves ${Date.now() - killedAt} ms after the kill`);
+  assert.ok(Date.now() < killedAt + HEAL_MS);
   assert.ok((await restored.acquire('other', { timeout: '60s' })).token > token);
 });
 
@@ -143,6 +163,29 @@ cases.set('[AUTO-11] an upload that is cut half way leaves no backup', async (t)
   await old.stop('SIGKILL');
   assert.doesNotMatch((await snapshot('status s3://bucket/cut')).stderr, /damaged/);
   assert.equal(await valueIn(await (await deploy(t, 'cut', 1)).registry(), 'a'), 'saved');
+});
+
+cases.set('[AUTO-5] members serve, and restart on their disks, without the storage', async (t) => {
+  const proxy = await startProxy(t);
+  const discover = `${await freeRange()}?expect=3`;
+  const shared = { ...OFTEN, HOLDFAST_DISCOVER: discover, AWS_ENDPOINT_URL_S3: proxy.url };
+  const members = [1, 2, 3].map(() => ({ ...shared, ...newDisk(), HOLDFAST_EPHEMERAL: 'false' }));
+  const startAll = async () => {
+    const replicas = await Promise.all(members.map((one) => deploy(t, 'away', 1, one)));
+    const [registry] = await Promise.all(replicas.map((one) => one.registry()));
+    return { replicas, registry };
+  };
+  const old = await startAll();
+  await until('a backup', async () => (await backupsOf('away')).length > 0);
+  proxy.isCut = true;
+  // Longer than a call to the storage may take.
+  for (let i = 0; i < 6; i++) await sleep(1_000).then(() => old.registry.increment('count'));
+  await Promise.all(old.replicas.map((one) => one.stop('SIGKILL')));
+  const { registry } = await startAll();
+  assert.equal(await registry.increment('count'), 7);
+  const { modRevision } = await registry.get('count');
+  proxy.isCut = false;
+  await until('its backup', async () => (await backupsOf('away'))[0].index >= modRevision);
 });
 
 cases.set('[AUTO-2] Recreate under load loses no acknowledged write', async (t) => {

@@ -69,6 +69,8 @@ function roundInOneFolder(service: Deployment, own: Build, other: Build): NamedS
 function roundOfReplicas(service: Deployment, own: Build, other: Build): NamedStep[] {
   return [
     [`all replicas roll to ${other.name}`, () => service.roll(other, REPLICAS)],
+    ['they stop with a final backup', () => service.stopAll()],
+    [`${other.name} claims the storage, and restores`, () => service.start(other, REPLICAS)],
     [`all roll back to ${own.name}`, () => service.roll(own, REPLICAS)],
     [`one rolls to ${other.name}`, () => service.roll(other, 1)],
     ['it leads and saves a backup, and all members hold the same', () => service.lead(other)],
