@@ -10,6 +10,8 @@ export class Discovery {
   blind: string | undefined = undefined;
   /** Returns records of another service, which replace the first result for a replica. */
   strays: () => readonly string[] | undefined = () => undefined;
+  /** Returns the published addresses that the asker gets to see. `from` is empty for a client. */
+  shown: (addresses: readonly string[], from: string) => readonly string[] = (all) => all;
   readonly #hasAsked = new WeakSet<SimulatedProcess>();
   readonly #fleet: FleetView;
   readonly #hasSeenItself = new WeakSet<SimulatedProcess>();
@@ -40,7 +42,7 @@ export class Discovery {
         if (fault === 'fails' || fault === 'hangs') return;
         const strays = from === '' || this.#hasAsked.has(asker) ? undefined : this.strays();
         if (from !== '') this.#hasAsked.add(asker);
-        const addresses = fault === 'empty' ? [] : (strays ?? this.#result());
+        const addresses = fault === 'empty' ? [] : (strays ?? this.shown(this.#result(), from));
         for (const address of addresses) this.#returnedAt.set(address, world.now);
         if (addresses.includes(from)) this.#hasSeenItself.add(asker);
         resolve(addresses);

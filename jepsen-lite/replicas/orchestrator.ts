@@ -61,6 +61,10 @@ export class Orchestrator {
   expectsFailures = false;
   /** Whether a process may end because its store is a copy, or belongs to a replaced cluster. */
   expectsOutdated = false;
+  /** Whether a process may end because the storage belongs to a service with another secret. */
+  expectsMismatch = false;
+  /** A liveness probe ends a process that is not ready this long after its start. */
+  startLimitMs: number | undefined = undefined;
   readonly #fleet: Fleet;
   #processes = 0;
 
@@ -116,6 +120,17 @@ export class Orchestrator {
   hold(pods: readonly Pod[], hold: Pod['hold']): void {
     for (const pod of pods) pod.hold = hold;
     this.#publish();
+  }
+
+  /** Gives up pods that are held, and replaces them. They keep their disks and addresses. */
+  detach(pods: readonly Pod[]): void {
+    this.pods = this.pods.filter((pod) => !pods.includes(pod));
+    this.#publish();
+  }
+
+  attach(pods: readonly Pod[]): void {
+    this.pods = [...pods, ...this.pods];
+    this.hold(pods, undefined);
   }
 
   create(): Pod {
@@ -184,6 +199,16 @@ export class Orchestrator {
       fleet.note(`${setup.name} starts at ${address} in ${zone}, level ${setup.newestLevel}${was}`);
       pod.moves = false;
       pod.process = new ReplicaProcess(fleet, setup, (why) => this.#exited(pod, why));
+      this.#probe(pod, pod.process);
+    });
+  }
+
+  #probe(pod: Pod, process: SimulatedReplica): void {
+    if (this.startLimitMs === undefined) return;
+    this.#fleet.world.after(this.startLimitMs, () => {
+      if (pod.process !== process || process.isReady || process.isLeaving) return;
+      this.#fleet.met('startLimited');
+      this.terminate(pod);
     });
   }
 
@@ -202,6 +227,8 @@ export class Orchestrator {
     } else if (code === 'state-full' && pod.template.stateBytes !== undefined) {
       this.#fleet.met('memoryRejected');
       this.isRejected ||= pod.template === this.template;
+    } else if (this.expectsMismatch && code === 'configuration-mismatch') {
+      this.#fleet.met('secretRejected');
     } else if (this.expectsOutdated && (code === 'data-in-use' || code === 'wrong-cluster')) {
       this.destroy(pod, false);
     } else if (!this.expectsFailures || !code.startsWith('disk-')) {

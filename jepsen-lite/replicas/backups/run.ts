@@ -2,8 +2,12 @@
 import type { ReplicaRunOptions, ReplicaRunResult } from '../run.ts';
 import { drawScenario, type Scenario } from '../scenario.ts';
 import { Site } from '../site.ts';
+import { drawPlatform } from './platform.ts';
+import { play, storyOf } from './play.ts';
 import { BackupStage } from './stage.ts';
-import { play } from './stories.ts';
+
+/** Ticks and heartbeats take most of a run's time. */
+const TIMERS = { electionTimeoutMs: 1_000, tickMs: 1_000 / 6, heartbeatMs: 1_000 / 3 };
 
 /** The service of the same seed without backups, less what makes a run long. */
 function scenarioOf(seed: number): Scenario {
@@ -16,7 +20,7 @@ function scenarioOf(seed: number): Scenario {
     fillMs: 0,
     neighborSize: 0,
     manualRecovery: false,
-    settings: { ...drawn.settings, voteDelayMs: 15_000 },
+    settings: { ...drawn.settings, ...TIMERS, voteDelayMs: 15_000 },
     steps: [],
   };
 }
@@ -24,16 +28,17 @@ function scenarioOf(seed: number): Scenario {
 /** Runs one seed. A violation is reported in the result, not as a rejection. */
 export async function runBackups(options: ReplicaRunOptions): Promise<ReplicaRunResult> {
   const { seed, print } = options;
-  const scenario = { ...scenarioOf(seed), ...options.scenario };
+  const story = storyOf(seed);
+  const platform = { ...drawPlatform(seed), ...story.platform };
+  const scenario = { ...scenarioOf(seed), ...story.scenario, ...options.scenario };
   const site = new Site(seed, scenario, print);
-  const stage = new BackupStage(site, scenario);
+  const stage = new BackupStage(site, scenario, platform);
   const { fleet } = stage.blue;
-  fleet.note(JSON.stringify(scenario));
-  await play(stage, seed).catch((error: unknown) => {
+  fleet.note(JSON.stringify({ ...platform, ...scenario }));
+  await play(stage, story).catch((error: unknown) => {
     const text = error instanceof Error ? error.stack : String(error);
     site.violations.report('harness', `the run was aborted: ${text}`);
   });
-  if (fleet.safety.isBeyondAssumption) fleet.met('beyondAssumption');
   return {
     seed,
     violation: site.violations.first,

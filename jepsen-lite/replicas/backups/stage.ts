@@ -3,14 +3,20 @@ import { SimulatedProcess } from '../../simulation/process-clock.ts';
 import type { SimulatedReplica } from '../fleet-view.ts';
 import { Fleet } from '../fleet.ts';
 import { Orchestrator } from '../orchestrator.ts';
+import { HAND_OVER_MS } from '../process.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Site } from '../site.ts';
+import { shownBy, START_LIMIT_MS, type Platform } from './platform.ts';
 import { PRIVATE, SimulatedStorage } from './storage.ts';
 import { Witness } from './witness.ts';
 
+/** The key identifier of the service's secret. */
+export const SECRET = 'own';
 const POLL_MS = 100;
 /** It covers closed ports that stay listed, a silent owner, and the hold on locks. */
 const HEAL_MS = 240_000;
+/** It covers a start, stale discovery, an election, and a client's timeout. */
+const WRITE_MS = 40_000;
 
 /** The replicas under one name in discovery. */
 export interface Group {
@@ -29,20 +35,22 @@ export class BackupStage {
   drainMs = 0;
   /** Whether the story may lose the writes after the newest good backup. */
   mayLose = false;
+  /** The witness of a cluster that has had to yield. */
+  yielder: Witness | undefined = undefined;
   /** Whether a replica has logged that the final backup has failed. */
-  lacksFinal = false;
+  #lacksFinal = false;
   readonly #clock: SimulatedProcess;
   /** The date up to which the latest cluster has to have all writes, and who has begun it. */
   #begins: { keptUntil: number; isSurvivor: boolean } | undefined;
 
-  constructor(site: Site, scenario: Scenario) {
+  constructor(site: Site, scenario: Scenario, platform: Platform) {
     const { dice, world } = site;
     this.site = site;
     this.#clock = new SimulatedProcess(world, 'stage');
     this.everyMs = dice.pick([1_000, 3_000, 10_000]);
-    this.blue = this.#group(new Fleet(site, scenario, 'r'));
-    this.green = this.#group(new Fleet(site, scenario, 'g'));
-    this.storage = new SimulatedStorage(this.blue.fleet);
+    this.blue = this.#group(new Fleet(site, scenario, 'r'), platform);
+    this.green = this.#group(new Fleet(site, scenario, 'g'), platform);
+    this.storage = new SimulatedStorage(this.blue.fleet, platform.throttlesKeys);
     world.logged = (line) => this.#logged(line);
   }
 
@@ -51,7 +59,7 @@ export class BackupStage {
   }
 
   get isOver(): boolean {
-    return this.site.violations.isOver || this.blue.fleet.safety.isBeyondAssumption;
+    return this.site.violations.isOver;
   }
 
   /** Lets time pass until the condition holds. Returns false if it does not within that time. */
@@ -97,28 +105,51 @@ export class BackupStage {
     await this.must('saves-again', 'a backup is saved', isSaved);
   }
 
+  /** Waits until the group acknowledges a write. */
+  async writes({ fleet }: Group): Promise<void> {
+    const sinceMs = this.site.world.now;
+    const hasWritten = (one: Witness): boolean => one.fleet === fleet && one.wroteAtMs > sinceMs;
+    await this.must('serves-again', 'a write', () => this.witnesses.some(hasWritten), WRITE_MS);
+  }
+
+  /** The longest drain leaves the final backup 7 s, which the storage's faults may use up. */
+  excuseLateFinal(): void {
+    this.mayLose ||= this.drainMs === HAND_OVER_MS && this.#lacksFinal;
+  }
+
+  checkClusterLasts(during: string): void {
+    if (this.witnesses.length > 1 || this.storage.finalAtMs > 0)
+      this.site.violations.report('no-loss', `${during} ends its cluster`);
+  }
+
   #all(): SimulatedReplica[] {
     return [...this.blue.fleet.all(), ...this.green.fleet.all()];
   }
 
-  #group(fleet: Fleet): Group {
+  #group(fleet: Fleet, platform: Platform): Group {
     const { dice } = this.site;
     fleet.backups = {
       everyMs: this.everyMs,
+      secrets: platform.hasSecret ? [SECRET] : [],
+      isAdvertised: platform.isAdvertised,
       storageOf: (replica) => this.storage.clientOf(replica),
       hasFinalOf: (clusterId) => this.storage.hasFinalOf(clusterId),
+      hasLaterThan: (clusterId) => this.storage.hasLaterThan(clusterId),
       drainMs: () => this.drainMs * dice.pick([0, dice.random(), 1]),
     };
     fleet.safety.onNewCluster = (survivor) => {
       const keptUntil = Math.max(0, ...this.storage.backups.map(({ savedAt }) => savedAt));
       this.#begins = { keptUntil, isSurvivor: survivor !== undefined };
     };
-    return { fleet, orchestrator: new Orchestrator(fleet) };
+    fleet.discovery.shown = (addresses, from) => shownBy(platform, fleet, addresses, from);
+    const orchestrator = new Orchestrator(fleet);
+    if (platform.limitsStarts) orchestrator.startLimitMs = START_LIMIT_MS;
+    return { fleet, orchestrator };
   }
 
   #logged(line: string): void {
     this.site.print?.(line);
-    this.lacksFinal ||= line.includes('no final backup was saved');
+    this.#lacksFinal ||= line.includes('no final backup was saved');
     const [, seconds] = /begins from the backup .* (\d+) s old/.exec(line) ?? [];
     if (!line.includes('begins from the backup') || this.#begins === undefined) return;
     const isFinal = line.includes('It is final');

@@ -11,6 +11,7 @@ export type StorageFault = 'fails' | 'hangs' | 'slow' | 'lost' | 'mute' | 'late'
 /** The storage's address and errors have this word, which anonymous callers must not see. */
 export const PRIVATE = 'private';
 const MAX_DELAY_MS = 2_000;
+const THROTTLE_MS = 1_000;
 
 export class SimulatedStorage {
   /** Returns the fault of a call. `name` is empty for a list. */
@@ -26,8 +27,12 @@ export class SimulatedStorage {
   readonly #damaged = new Set<string>();
   /** The cluster that has written in each epoch. */
   readonly #owners = new Map<number, string>();
+  readonly #lastBackups = new Map<string, { index: number; bytes: Uint8Array }>();
+  readonly #throttlesKeys: boolean;
+  readonly #writtenAtMs = new Map<string, number>();
 
-  constructor(fleet: FleetView) {
+  constructor(fleet: FleetView, throttlesKeys: boolean) {
+    this.#throttlesKeys = throttlesKeys;
     this.#fleet = fleet;
     this.#latencyMs = fleet.dice.magnitude(2, 150);
   }
@@ -39,6 +44,20 @@ export class SimulatedStorage {
 
   hasFinalOf(clusterId: string): boolean {
     return this.backups.some((one) => one.isFinal && this.#owners.get(one.epoch) === clusterId);
+  }
+
+  hasLaterThan(clusterId: string): boolean {
+    return (this.#owners.get(this.backups[0]?.epoch ?? 0) ?? clusterId) !== clusterId;
+  }
+
+  /** The files of the clusters that have yielded. */
+  get yielded(): Uint8Array[] {
+    return [...this.#files].flatMap(([name, bytes]) => (name.startsWith('yielded') ? [bytes] : []));
+  }
+
+  /** Returns it even if it has been thinned out since. */
+  lastBackupOf(clusterId: string): Uint8Array | undefined {
+    return this.#lastBackups.get(clusterId)?.bytes;
   }
 
   /** Cuts the newest backup short, or changes a bit of it, unless it is the only one. */
@@ -58,6 +77,11 @@ export class SimulatedStorage {
   clientOf(caller: SimulatedReplica): BackupStorage {
     const files = this.#files;
     const call = <T>(name: string, effect: () => T): Promise<T> => this.#call(caller, name, effect);
+    const put = async (name: string, effect: () => boolean): Promise<boolean> => {
+      const result = await call(name, () => (this.#admits(name) ? effect() : undefined));
+      if (result === undefined) throw new Error(`${PRIVATE}: status 429`);
+      return result;
+    };
     return {
       address: `${PRIVATE}-storage`,
       list: () => call('', () => this.#list()),
@@ -72,9 +96,9 @@ export class SimulatedStorage {
         const [{ clusterId }, parts] = [caller, [] as Uint8Array[]];
         for await (const chunk of chunks) parts.push(Buffer.from(chunk));
         if (name.includes('final')) this.finalAtMs = this.#fleet.world.now;
-        await call(name, () => this.#put(name, Buffer.concat(parts), clusterId));
+        await put(name, () => this.#put(name, Buffer.concat(parts), clusterId));
       },
-      create: (name, bytes) => call(name, () => !files.has(name) && this.#put(name, bytes, '')),
+      create: (name, bytes) => put(name, () => !files.has(name) && this.#put(name, bytes, '')),
     };
   }
 
@@ -82,8 +106,21 @@ export class SimulatedStorage {
     return Array.from(this.#files, ([name, { length }]) => ({ name, bytes: length }));
   }
 
+  /** A `create` counts as a write even if the file exists. */
+  #admits(name: string): boolean {
+    const { now } = this.#fleet.world;
+    if (this.#throttlesKeys && now < (this.#writtenAtMs.get(name) ?? -Infinity) + THROTTLE_MS) {
+      this.#fleet.met('throttled');
+      this.#fleet.note(`the storage throttles ${name}`);
+      return false;
+    }
+    this.#writtenAtMs.set(name, now);
+    return true;
+  }
+
   #put(name: string, bytes: Uint8Array, clusterId: string): true {
     if (!this.#files.has(name)) this.#fleet.note(`the storage has ${name}`);
+    if (name.startsWith('yielded')) this.#fleet.met('yielded');
     this.#files.set(name, bytes);
     this.#damaged.delete(name);
     const { backups, owners } = catalogOf([{ name, bytes: 0 }]);
@@ -92,6 +129,9 @@ export class SimulatedStorage {
     if ((this.#owners.get(epoch) ?? clusterId) !== clusterId)
       this.#fleet.violations.report('one-owner', `a second cluster of its epoch writes ${name}`);
     this.#owners.set(epoch, clusterId);
+    const index = backups[0]?.index ?? 0;
+    if (index > (this.#lastBackups.get(clusterId)?.index ?? 0))
+      this.#lastBackups.set(clusterId, { index, bytes });
     return true;
   }
 

@@ -12,8 +12,14 @@ import { PRIVATE } from './storage.ts';
 export interface FleetBackups {
   /** The option `backupInterval`. */
   readonly everyMs: number;
+  /** The key identifiers of the secrets, and the option `adopts`. */
+  readonly secrets: string[];
+  readonly adopts?: string;
+  readonly isAdvertised: boolean;
   storageOf(replica: SimulatedReplica): BackupStorage;
   hasFinalOf(clusterId: string): boolean;
+  /** Whether the newest backup is another cluster's. */
+  hasLaterThan(clusterId: string): boolean;
   /** Draws how long a process drains after SIGTERM. */
   drainMs(): number;
 }

@@ -13,6 +13,9 @@ const RELEASED = AbortSignal.abort();
 export class Witness {
   readonly fleet: Fleet;
   readonly clusterId: string;
+  /** The key of its counter, and the last count that was acknowledged. */
+  readonly key: string;
+  acknowledged = 0;
   /** The acknowledged increments that every later cluster must have. */
   writes: { readonly count: number; readonly date: number }[] = [];
   wroteAtMs: number = -Infinity;
@@ -23,7 +26,6 @@ export class Witness {
   readonly grants: Map<string, { readonly token: number; readonly signal: AbortSignal }> =
     new Map();
   readonly #all: readonly Witness[];
-  readonly #key: string;
   readonly #process: SimulatedProcess;
   readonly #link: ServiceLink;
   readonly #registry: RegistryClient;
@@ -34,12 +36,14 @@ export class Witness {
     this.fleet = fleet;
     this.clusterId = clusterId;
     this.#all = all;
-    this.#key = `count/${all.length}`;
+    this.key = `count/${all.length}`;
     this.#process = new SimulatedProcess(fleet.world, 'witness', { wakes: true });
     this.#link = new ServiceLink(fleet, this.#process, clusterId);
     this.#registry = this.#link.registry(TTL_MS);
     void this.#repeat(() => this.#write());
-    void this.#repeat(() => checkExpiringKeys(this.#registry, fleet));
+    void this.#repeat(() =>
+      checkExpiringKeys(this.#registry, fleet).then(() => this.#pause(2_000)),
+    );
     void this.#repeat(() => this.#hold('long', 3_600_000));
     void this.#repeat(() => this.#hold('short', 3_000));
   }
@@ -66,11 +70,12 @@ export class Witness {
   async #write(): Promise<void> {
     const { violations, world } = this.fleet;
     for (const earlier of this.#hasChecked ? [] : this.#all.slice(0, this.#all.indexOf(this))) {
-      this.#expect(earlier, Number((await this.#registry.get(earlier.#key))?.text() ?? 0));
+      this.#expect(earlier, Number((await this.#registry.get(earlier.key))?.text() ?? 0));
     }
     this.#hasChecked = true;
-    const count = await this.#registry.increment(this.#key);
+    const count = await this.#registry.increment(this.key);
     this.#expect(this, count - 1);
+    this.acknowledged = count;
     this.wroteAtMs = world.now;
     if (this.isCutOff) return;
     this.writes.push({ count, date: this.#process.date() });
@@ -80,7 +85,7 @@ export class Witness {
 
   #expect(writer: Witness, found: number): void {
     const { count = 0 } = writer.writes.at(-1) ?? {};
-    const text = `${writer.#key} is ${found}, although ${count} was acknowledged and must be kept`;
+    const text = `${writer.key} is ${found}, although ${count} was acknowledged and must be kept`;
     if (found < count) this.fleet.violations.report('writes-kept', text);
   }
 

@@ -1,0 +1,58 @@
+/** Which story a seed has, and what happens before and after it. */
+import { HAND_OVER_MS } from '../process.ts';
+import type { Scenario } from '../scenario.ts';
+import { disturbStorage, start } from './acts.ts';
+import type { Platform } from './platform.ts';
+import { blueGreen, cutOff, newName, oldDisks, otherSecret, ownerReturns } from './rivals.ts';
+import type { BackupStage, Group } from './stage.ts';
+import { deploy, frozenStop, kill, restart, restartInOutage, shortLife } from './stories.ts';
+import { staleLeader, stop, successors, survivor } from './stories.ts';
+import { checkYielded } from './yielded.ts';
+
+/** `scenario` and `platform` have what the story needs. The seed draws the rest. */
+interface Story {
+  readonly tell: (stage: BackupStage) => Promise<Group>;
+  readonly scenario?: Partial<Scenario>;
+  readonly platform?: Partial<Platform>;
+}
+
+const STORIES: readonly Story[] = [
+  { tell: stop },
+  { tell: staleLeader },
+  { tell: frozenStop },
+  { tell: frozenStop },
+  { tell: successors },
+  { tell: successors },
+  { tell: restart },
+  { tell: shortLife },
+  { tell: deploy },
+  { tell: kill },
+  { tell: survivor },
+  { tell: blueGreen },
+  { tell: ownerReturns },
+  { tell: cutOff, scenario: { size: 3 }, platform: { lists: 'reachable' } },
+  { tell: cutOff, scenario: { size: 2, isEphemeral: true } },
+  { tell: oldDisks, scenario: { isInMemory: false } },
+  { tell: restartInOutage, scenario: { isInMemory: false } },
+  { tell: otherSecret, platform: { hasSecret: true } },
+  { tell: newName, platform: { hasSecret: true } },
+];
+
+/** Consecutive seeds take turns. */
+export function storyOf(seed: number): Story {
+  return STORIES[seed % STORIES.length]!;
+}
+
+/** Starts the service, and lets it go through the story. */
+export async function play(stage: BackupStage, { tell }: Story): Promise<void> {
+  const { dice } = stage.site;
+  await stage.serves(start(stage.blue));
+  if (stage.isOver) return;
+  await stage.pass(dice.between(0, 5_000));
+  stage.drainMs = dice.pick([0, 0, 2_000, 10_000, HAND_OVER_MS]);
+  if (dice.chance(0.5)) disturbStorage(stage);
+  stage.blue.fleet.met(tell.name);
+  stage.blue.fleet.note(`story: ${tell.name}, with drains of up to ${stage.drainMs} ms`);
+  await stage.serves(await tell(stage));
+  if (stage.yielder !== undefined) checkYielded(stage.yielder, stage.storage);
+}
