@@ -1,5 +1,6 @@
 /** Keeps the wanted replicas running, and replaces them in deploys, as Kubernetes does. */
 import { HoldfastError, messageOf, NEWEST_LEVEL } from '../../src/base/index.ts';
+import { NO_FINAL_BACKUP } from '../../src/replica/notices.ts';
 import { SimulatedDisk } from '../simulation/disk.ts';
 import type { Fleet } from './fleet.ts';
 import { HAND_OVER_MS, ReplicaProcess } from './process.ts';
@@ -229,6 +230,9 @@ export class Orchestrator {
       this.isRejected ||= pod.template === this.template;
     } else if (this.expectsMismatch && code === 'configuration-mismatch') {
       this.#fleet.met('secretRejected');
+    } else if (messageOf(why) === NO_FINAL_BACKUP) {
+      // `writes-kept` judges what that costs.
+      this.#fleet.met('finalBackupFailed');
     } else if (this.expectsOutdated && (code === 'data-in-use' || code === 'wrong-cluster')) {
       this.destroy(pod, false);
     } else if (!this.expectsFailures || !code.startsWith('disk-')) {

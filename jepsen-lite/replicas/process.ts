@@ -92,9 +92,9 @@ export class ReplicaProcess implements SimulatedReplica {
     return this.#replica?.clusterId ?? '';
   }
 
-  get #isClusterSaved(): boolean {
+  get #hasClusterEnded(): boolean {
     const { backups, safety } = this.#fleet;
-    return backups?.hasFinalOf(safety.cluster.membership?.clusterId ?? '') === true;
+    return backups?.hasEnded(safety.cluster.membership?.clusterId ?? '') === true;
   }
 
   get #budget(): StateBudget | undefined {
@@ -178,6 +178,8 @@ export class ReplicaProcess implements SimulatedReplica {
       soleVoterUpTo: stored.soleVoterUpTo,
       storedLog: stored.log,
       createUntil: Infinity,
+      hasSecret: (fleet.backups?.secrets.length ?? 0) > 0,
+      isAdvertised: fleet.backups?.isAdvertised === true,
     };
     const replica = new Replica(
       { id: this.id, address, zone, versions, storedClusterId, formerClusterId, ...shared },
@@ -229,7 +231,7 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   async #emptyStore(): Promise<void> {
-    if (!this.incarnation.over && !this.#isClusterSaved)
+    if (!this.incarnation.over && !this.#hasClusterEnded)
       this.#fleet.safety.givesUp(this, 'emptied');
     await this.#idle.empty();
     this.view.emptied();

@@ -61,6 +61,8 @@ export class ReplicaSafety {
   /** Called before a new cluster begins: with the survivor that recovers, or without one. */
   onNewCluster: (survivor?: SimulatedReplica) => void = () => {};
   onCommitted: (before: Membership, after: Membership) => void = () => {};
+  /** Defined with backups. Such a log forbids a bootstrap then, whatever discovery lists. */
+  hasUnsavedLog: ((replica: SimulatedReplica) => boolean) | undefined = undefined;
   readonly #fleet: FleetView;
   /** The highest term of all earlier clusters. */
   #earlierTerm = 0;
@@ -76,8 +78,9 @@ export class ReplicaSafety {
 
   bootstraps(bootstrapper: SimulatedReplica): void {
     const { world, violations, scenario } = this.#fleet;
-    const members = this.#fleet.all().filter((one) => one.hasCluster || one === this.#bootstrapper);
-    const listedByMs = world.now - scenario.staleMs - FOUND_MS;
+    const belongs = (one: SimulatedReplica): boolean => one.hasCluster || one === this.#bootstrapper;
+    const members = this.#fleet.all().filter(this.hasUnsavedLog ?? belongs);
+    const listedByMs = this.hasUnsavedLog ? Infinity : world.now - scenario.staleMs - FOUND_MS;
     const listed = members.find((one) => !one.hasResumed || one.startedAtMs < listedByMs);
     if (listed !== undefined) {
       const text = `${bootstrapper.id} bootstraps a cluster, though ${listed.id} belongs to one`;

@@ -134,9 +134,13 @@ export class BackupStage {
       isAdvertised: platform.isAdvertised,
       storageOf: (replica) => this.storage.clientOf(replica),
       hasFinalOf: (clusterId) => this.storage.hasFinalOf(clusterId),
-      hasLaterThan: (clusterId) => this.storage.hasLaterThan(clusterId),
+      hasEnded: (clusterId) => this.storage.hasEnded(clusterId),
       drainMs: () => this.drainMs * dice.pick([0, dice.random(), 1]),
     };
+    fleet.safety.hasUnsavedLog = ({ clusterId, view }) =>
+      clusterId !== '' &&
+      !this.storage.hasEnded(clusterId) &&
+      view.lastIndex > (this.storage.lastBackupOf(clusterId)?.index ?? 0);
     fleet.safety.onNewCluster = (survivor) => {
       const keptUntil = Math.max(0, ...this.storage.backups.map(({ savedAt }) => savedAt));
       this.#begins = { keptUntil, isSurvivor: survivor !== undefined };

@@ -13,6 +13,11 @@ export const PRIVATE = 'private';
 const MAX_DELAY_MS = 2_000;
 const THROTTLE_MS = 1_000;
 
+interface SavedState {
+  readonly index: number;
+  readonly bytes: Uint8Array;
+}
+
 export class SimulatedStorage {
   /** Returns the fault of a call. `name` is empty for a list. */
   faultOf: (caller: SimulatedReplica, name: string) => StorageFault | undefined = () => undefined;
@@ -27,7 +32,7 @@ export class SimulatedStorage {
   readonly #damaged = new Set<string>();
   /** The cluster that has written in each epoch. */
   readonly #owners = new Map<number, string>();
-  readonly #lastBackups = new Map<string, { index: number; bytes: Uint8Array }>();
+  readonly #lastBackups = new Map<string, SavedState>();
   readonly #throttlesKeys: boolean;
   readonly #writtenAtMs = new Map<string, number>();
 
@@ -46,18 +51,19 @@ export class SimulatedStorage {
     return this.backups.some((one) => one.isFinal && this.#owners.get(one.epoch) === clusterId);
   }
 
-  hasLaterThan(clusterId: string): boolean {
+  hasEnded(clusterId: string): boolean {
+    if (this.hasFinalOf(clusterId)) return true;
     return (this.#owners.get(this.backups[0]?.epoch ?? 0) ?? clusterId) !== clusterId;
   }
 
   /** The files of the clusters that have yielded. */
   get yielded(): Uint8Array[] {
-    return [...this.#files].flatMap(([name, bytes]) => (name.startsWith('yielded') ? [bytes] : []));
+    return catalogOf(this.#list()).yielded.map(({ name }) => this.#files.get(name)!);
   }
 
   /** Returns it even if it has been thinned out since. */
-  lastBackupOf(clusterId: string): Uint8Array | undefined {
-    return this.#lastBackups.get(clusterId)?.bytes;
+  lastBackupOf(clusterId: string): SavedState | undefined {
+    return this.#lastBackups.get(clusterId);
   }
 
   /** Cuts the newest backup short, or changes a bit of it, unless it is the only one. */
@@ -120,10 +126,10 @@ export class SimulatedStorage {
 
   #put(name: string, bytes: Uint8Array, clusterId: string): true {
     if (!this.#files.has(name)) this.#fleet.note(`the storage has ${name}`);
-    if (name.startsWith('yielded')) this.#fleet.met('yielded');
     this.#files.set(name, bytes);
     this.#damaged.delete(name);
-    const { backups, owners } = catalogOf([{ name, bytes: 0 }]);
+    const { backups, owners, yielded } = catalogOf([{ name, bytes: 0 }]);
+    if (yielded.length > 0) this.#fleet.met('yielded');
     const epoch = backups[0]?.epoch ?? owners[0];
     if (epoch === undefined || clusterId === '') return true;
     if ((this.#owners.get(epoch) ?? clusterId) !== clusterId)

@@ -18,8 +18,8 @@ export interface FleetBackups {
   readonly isAdvertised: boolean;
   storageOf(replica: SimulatedReplica): BackupStorage;
   hasFinalOf(clusterId: string): boolean;
-  /** Whether the newest backup is another cluster's. */
-  hasLaterThan(clusterId: string): boolean;
+  /** Whether the cluster has a final backup, or the newest backup is another cluster's. */
+  hasEnded(clusterId: string): boolean;
   /** Draws how long a process drains after SIGTERM. */
   drainMs(): number;
 }
@@ -46,7 +46,8 @@ export function backupsOf(
     defer: (callback) => own.defer(waking(callback)),
   };
   const names = { clusterName: CLUSTER_NAME, host: `${PRIVATE}-${id}` };
-  const settings = { ...names, everyMs: fleet.everyMs, maxGrowthBytes: Infinity };
+  const { everyMs, secrets, adopts } = fleet;
+  const settings = { ...names, everyMs, secrets, adopts, maxGrowthBytes: Infinity };
   return new AutoBackups(fleet.storageOf(replica), settings, environment, () =>
     registryOf(registryApplication({})),
   );

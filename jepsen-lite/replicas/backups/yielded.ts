@@ -10,7 +10,7 @@ import type { Witness } from './witness.ts';
 
 export function checkYielded(witness: Witness, storage: SimulatedStorage): void {
   const { fleet, clusterId, key, acknowledged } = witness;
-  const files = [...storage.yielded, storage.lastBackupOf(clusterId)];
+  const files = [...storage.yielded, storage.lastBackupOf(clusterId)?.bytes];
   const found = Math.max(...files.map((bytes) => (bytes ? countIn(bytes, key) : 0)));
   const text = `${key} is ${found} in the files of a cluster that has acknowledged ${acknowledged}`;
   if (found < acknowledged) fleet.violations.report('yield-saves', text);
