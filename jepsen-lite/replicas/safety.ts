@@ -78,7 +78,8 @@ export class ReplicaSafety {
 
   bootstraps(bootstrapper: SimulatedReplica): void {
     const { world, violations, scenario } = this.#fleet;
-    const belongs = (one: SimulatedReplica): boolean => one.hasCluster || one === this.#bootstrapper;
+    const belongs = (one: SimulatedReplica): boolean =>
+      one.hasCluster || one === this.#bootstrapper;
     const members = this.#fleet.all().filter(this.hasUnsavedLog ?? belongs);
     const listedByMs = this.hasUnsavedLog ? Infinity : world.now - scenario.staleMs - FOUND_MS;
     const listed = members.find((one) => !one.hasResumed || one.startedAtMs < listedByMs);

@@ -97,10 +97,12 @@ export async function restart(stage: BackupStage): Promise<Group> {
   await stage.serves(stage.blue);
   const pods = [...orchestrator.pods];
   orchestrator.hold(pods, 'down');
+  stage.mayLose = stage.blue.fleet.scenario.isInMemory;
   for (const { process } of pods) process?.kill(false);
   await stage.pass(DOWNTIME_MS);
   orchestrator.hold(pods, undefined);
   await stage.serves(stage.blue);
+  stage.mayLose = false;
   return await stage.site.dice.pick([stop, kill])(stage);
 }
 
