@@ -60,8 +60,9 @@ export async function cutOff(stage: BackupStage): Promise<Group> {
   await stage.pass(dice.pick([dice.between(1_000, 10_000), LONG_MS, LONG_MS]));
   if (dice.chance(0.7)) await stage.writes(stage.blue);
   network.sideOf = undefined;
+  const { commitIndex } = safety.cluster;
   await stage.must('serves-again', 'all are members again', () =>
-    stage.blue.fleet.all().every(({ waitsFor }) => waitsFor === ''),
+    stage.blue.fleet.all().every(({ node }) => (node?.raft.appliedIndex ?? 0) > commitIndex),
   );
   await stage.serves(stage.blue);
   stage.checkClusterLasts('a partition');
