@@ -49,11 +49,12 @@ export const backupMutants: readonly Mutant[] = [
   },
   {
     id: 'probe-rewritten',
-    breaks: 'waiting replicas rewrite one key, and a throttled write ends their watch',
+    breaks: 'waiting replicas rewrite one key each second, and a rejection ends their watch',
     foundBy: 'serves-again',
     file: 'src/backups/storage-watch.js',
     text: 'const [epoch] = catalog.owners;',
     replacement: 'const [epoch] = catalog.owners; await storage.write(PROBE, PROBE, signal);',
+    also: [{ file: 'src/backups/gatekeeper.js', text: 'most: 5_000', replacement: 'most: 1_000' }],
     workload: BACKUPS,
   },
   {

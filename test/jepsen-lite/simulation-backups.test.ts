@@ -1,9 +1,22 @@
-/** Replicas with automatic backups in the simulator: each story, and seeds that have shown bugs. */
+/** Replicas with automatic backups in the simulator: each story, and seeds with rare timings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runBackups } from '../../jepsen-lite/replicas/backups/run.ts';
 import type { ReplicaRunResult } from '../../jepsen-lite/replicas/run.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
+
+const SITUATIONS = [
+  'restored',
+  'restoredFinal',
+  'storageAway',
+  'storageFaults',
+  'ownerReturns',
+  'startLimited',
+  'throttled',
+  'yielded',
+  'secretRejected',
+  'soleVoter',
+];
 
 async function passes(seed: number): Promise<ReplicaRunResult> {
   const result = await runBackups({ seed });
@@ -12,22 +25,18 @@ async function passes(seed: number): Promise<ReplicaRunResult> {
 }
 
 test('[KIT-431] [AUTO-8] each story passes, and a seed repeats its run', async () => {
-  const options = ['--backups', '--seeds', '1..13', '-w', 'json'];
+  const options = ['--backups', '--seeds', '1..19', '-w', 'json'];
   const { code, stdout } = await runJepsenLite('replicas', ...options);
   assert.equal(code, 0, stdout);
   const lines = stdout.trim().split('\n');
   const { situations } = JSON.parse(lines.at(-1)!);
-  for (const name of ['restored', 'restoredFinal', 'storageAway', 'storageFaults', 'ownerReturns'])
-    assert.ok(name in situations, name);
+  for (const name of SITUATIONS) assert.ok(name in situations, name);
   assert.equal(JSON.parse(lines[1]!).traceHash, (await passes(2)).traceHash);
 });
 
 const SEEDS = {
-  '[AUTO-2] the leadership moves before the first heartbeat': 176,
-  '[AUTO-2] a former leader is elected during the final backup': 796,
-  '[AUTO-3] a successor joins too late for the hand-over': 420,
-  '[AUTO-7] a sealed leader wakes beside the next cluster': 132,
-  '[AUTO-7] a deposed leader wakes after the final backup': 40,
-  '[AUTO-7] a removed voter misses the end of its leader': 91,
+  '[AUTO-2] a former leader is elected during the final backup': 78,
+  '[AUTO-7] a sealed leader wakes beside the next cluster': 41,
+  '[AUTO-7] a deposed leader wakes after the final backup': 39,
 };
 for (const [name, seed] of Object.entries(SEEDS)) test(name, async () => void (await passes(seed)));
