@@ -231,7 +231,7 @@ export class Orchestrator {
     } else if (this.expectsMismatch && code === 'configuration-mismatch') {
       this.#fleet.met('secretRejected');
     } else if (messageOf(why) === NO_FINAL_BACKUP) {
-      // `writes-kept` judges what that costs.
+      // `writes-kept` checks what that costs.
       this.#fleet.met('finalBackupFailed');
     } else if (this.expectsOutdated && (code === 'data-in-use' || code === 'wrong-cluster')) {
       this.destroy(pod, false);

@@ -1,4 +1,4 @@
-/** The conditions that a seed draws for its story: probes, the bucket's limits, DNS and a secret. */
+/** What a seed draws for its story: probes, the bucket's limits, DNS and a secret. */
 import { RandomSource, randomFor } from '../../simulation/random.ts';
 import type { Fleet } from '../fleet.ts';
 

@@ -11,31 +11,31 @@ import { checkYielded } from './yielded.ts';
 
 /** `scenario` and `platform` have what the story needs. The seed draws the rest. */
 interface Story {
-  readonly tell: (stage: BackupStage) => Promise<Group>;
+  readonly run: (stage: BackupStage) => Promise<Group>;
   readonly scenario?: Partial<Scenario>;
   readonly platform?: Partial<Platform>;
 }
 
 const STORIES: readonly Story[] = [
-  { tell: stop },
-  { tell: staleLeader },
-  { tell: frozenStop },
-  { tell: frozenStop },
-  { tell: successors },
-  { tell: successors },
-  { tell: restart },
-  { tell: shortLife },
-  { tell: deploy },
-  { tell: kill },
-  { tell: survivor },
-  { tell: blueGreen },
-  { tell: ownerReturns },
-  { tell: cutOff, scenario: { size: 3 }, platform: { lists: 'reachable' } },
-  { tell: cutOff, scenario: { size: 2, isEphemeral: true } },
-  { tell: oldDisks, scenario: { isInMemory: false } },
-  { tell: restartInOutage, scenario: { isInMemory: false } },
-  { tell: otherSecret, platform: { hasSecret: true } },
-  { tell: newName, platform: { hasSecret: true } },
+  { run: stop },
+  { run: staleLeader },
+  { run: frozenStop },
+  { run: frozenStop },
+  { run: successors },
+  { run: successors },
+  { run: restart },
+  { run: shortLife },
+  { run: deploy },
+  { run: kill },
+  { run: survivor },
+  { run: blueGreen },
+  { run: ownerReturns },
+  { run: cutOff, scenario: { size: 3 }, platform: { lists: 'reachable' } },
+  { run: cutOff, scenario: { size: 2, isEphemeral: true } },
+  { run: oldDisks, scenario: { isInMemory: false } },
+  { run: restartInOutage, scenario: { isInMemory: false } },
+  { run: otherSecret, platform: { hasSecret: true } },
+  { run: newName, platform: { hasSecret: true } },
 ];
 
 /** Consecutive seeds take turns. */
@@ -44,15 +44,15 @@ export function storyOf(seed: number): Story {
 }
 
 /** Starts the service, and lets it go through the story. */
-export async function play(stage: BackupStage, { tell }: Story): Promise<void> {
+export async function play(stage: BackupStage, { run }: Story): Promise<void> {
   const { dice } = stage.site;
   await stage.serves(start(stage.blue));
   if (stage.isOver) return;
   await stage.pass(dice.between(0, 5_000));
   stage.drainMs = dice.pick([0, 0, 2_000, 10_000, HAND_OVER_MS]);
   if (dice.chance(0.5)) disturbStorage(stage);
-  stage.blue.fleet.met(tell.name);
-  stage.blue.fleet.note(`story: ${tell.name}, with drains of up to ${stage.drainMs} ms`);
-  await stage.serves(await tell(stage));
+  stage.blue.fleet.met(run.name);
+  stage.blue.fleet.note(`story: ${run.name}, with drains of up to ${stage.drainMs} ms`);
+  await stage.serves(await run(stage));
   if (stage.yielder !== undefined) checkYielded(stage.yielder, stage.storage);
 }

@@ -115,7 +115,7 @@ export async function oldDisks(stage: BackupStage): Promise<Group> {
   return stage.blue;
 }
 
-/** Waits until these pods have given up the first cluster's log, and checks what they have saved. */
+/** Waits until these pods have given up the first cluster's log, which they must save. */
 async function blueYields(stage: BackupStage, pods: readonly Pod[]): Promise<void> {
   const { orchestrator, fleet } = stage.blue;
   const former = stage.witnesses[0]!;
