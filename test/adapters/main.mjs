@@ -1,6 +1,6 @@
 /**
- * `npm run test:adapters [-- --quick] [--verbose]`: runs the manual's listings for Express and Keyv
- * with the packed package, and with the real packages from the npm registry.
+ * `npm run test:adapters [-- --quick] [--callers N] [--verbose]`: runs the manual's listings for
+ * Express and Keyv with the packed package, and with the real packages from the npm registry.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -20,9 +20,16 @@ import { RELEASES } from '../../dist/test/upgrade/releases.js';
 import { addressOf, Replicas } from './replicas.mjs';
 
 const { values } = parseArgs({
-  options: { quick: { type: 'boolean' }, verbose: { type: 'boolean' } },
+  options: {
+    quick: { type: 'boolean' },
+    callers: { type: 'string' },
+    verbose: { type: 'boolean' },
+  },
 });
-const FLOOD_CALLERS = values.quick ? 2_500 : 1_000_000;
+/** The first callers of a flood ask for sessions of 16 KB, and the others for small ones. */
+const LARGE_CALLERS = 2_500;
+const FLOOD_CALLERS = Number(values.callers ?? (values.quick ? LARGE_CALLERS : 1_000_000));
+const REPORT_EVERY = 10_000;
 const FLOOD_IN_FLIGHT = 100;
 const KEYS_PER_VISIT = 16;
 const DEFAULT_MAX_KEYS = 10_000;
@@ -141,21 +148,35 @@ async function checkThrough(event) {
   assert.deepEqual([await userOf(sliding), await userOf(ended)], ['ada', null]);
 }
 
-/** Each caller gets a counter, and asks for a session of 16 KB. */
+/** A long flood outlasts the limiter's window, so its store need not be full at the end. */
+async function notePeaks(peaks) {
+  for (const prefix of ['rate-limits/', 'express-sessions/']) {
+    const { body: keys } = await replicas.post(`/count?prefix=${prefix}`);
+    peaks.set(prefix, Math.max(keys, peaks.get(prefix) ?? 0));
+  }
+}
+
+/** Each caller gets a counter, and asks for a session. Resolves to the most keys by prefix. */
 async function flood(cookie) {
-  const last = callers + FLOOD_CALLERS;
+  const peaks = new Map();
+  const beganAt = Date.now();
+  let visits = 0;
   await times(FLOOD_IN_FLIGHT, async () => {
-    while (callers < last) {
-      const caller = ++callers;
-      const { status, body } = await replicas.post('/login/visit', { caller });
+    while (visits < FLOOD_CALLERS) {
+      const visit = ++visits;
+      const path = `/login/visit?bytes=${visit <= LARGE_CALLERS ? 16_000 : 20}`;
+      const { status, body } = await replicas.post(path, { caller: ++callers });
       assert.equal(status, 200, String(body));
-      if (caller % 250 !== 0) continue;
+      if (visit % REPORT_EVERY === 0) console.log(`${visit} callers in ${Date.now() - beganAt} ms`);
+      if (visit % 250 !== 0) continue;
       const job = await replicas.post('/job');
       assert.equal(job.status, 200, `jobs.add: ${String(job.body)}`);
       assert.equal(await userOf(cookie), 'ada');
       assert.equal(await userOf(await logIn()), 'ada');
+      await notePeaks(peaks);
     }
   });
+  return peaks;
 }
 
 async function killLeader(leader) {
@@ -216,12 +237,15 @@ describe('three replicas of an Express service', () => {
       await killLeader(leader);
       await replicas.deploy();
     };
-    await Promise.all([flood(cookie), values.quick ? undefined : sleep(30_000).then(faults)]);
+    const [peaks] = await Promise.all([
+      flood(cookie),
+      values.quick ? undefined : sleep(30_000).then(faults),
+    ]);
     for (const [prefix, bound] of [
       ['rate-limits/', MAX_COUNTERS],
       ['express-sessions/', DEFAULT_MAX_KEYS],
     ]) {
-      const { body: keys } = await replicas.post(`/count?prefix=${prefix}`);
+      const keys = peaks.get(prefix);
       const inFlight = FLOOD_IN_FLIGHT * (prefix === 'rate-limits/' ? 1 : KEYS_PER_VISIT);
       assert.ok(keys > 0.7 * bound && keys <= bound + inFlight, `${prefix} has ${Number(keys)}`);
     }

@@ -11,8 +11,8 @@ const call = (session, method) =>
 
 app.set('trust proxy', 'loopback');
 route('/login/try', async () => undefined);
-route('/login/visit', async ({ session }) => {
-  session.returnTo = 'x'.repeat(16_000);
+route('/login/visit', async ({ session, query }) => {
+  session.returnTo = 'x'.repeat(Number(query.bytes));
   await call(session, 'save');
 });
 route('/login', async (request) => {
