@@ -152,6 +152,7 @@ test('[HTTP-22] a change can increment a key, and set or keep its TTL', async ()
   assert.equal(await expiry(), first);
   await ask('PUT', 'key', { key, ttl: '2h' });
   assert.ok((await expiry()) >= first + 3_600_000);
+  assert.match((await ask('PUT', 'key', { key, value: '1', ttlMs: 5 })).text, /not ttlMs/);
   for (const bad of [{}, { ttl: {} }, { increment: '1' }, { increment: 1, value: '1' }]) {
     assert.equal((await ask('PUT', 'key', { key, ...bad })).status, 400, JSON.stringify(bad));
   }

@@ -33,6 +33,7 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteRe
   // The builders of operations check the types of the other fields.
   const { key: name, value, increment, ttl, keepTtl, modRevision } = Object(body) as KeyWrite;
   const key = bytesOf(name, 'key');
+  if ('ttlMs' in Object(body)) throw new HttpError(400, 'give ttl, such as "60s", not ttlMs');
   if (modRevision !== undefined && typeof modRevision !== 'number') {
     throw new HttpError(400, 'modRevision must be a number');
   }
