@@ -1,5 +1,5 @@
 /** Finds the stores of a data directory, without opening or changing any. */
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   STORE_MARKER,
@@ -8,8 +8,9 @@ import {
   type DurableKind,
 } from '../log-store/data-directory.ts';
 import { dataDirectoryError, namesIn } from '../log-store/directory.ts';
-import { markedKind, OWNER } from '../log-store/store-directory.ts';
+import { markedKind } from '../log-store/store-directory.ts';
 import type { StoreLocation } from '../log-store/store-location.ts';
+import { lastRanElsewhere, namesOfTraces, onceRanElsewhere } from './instance-traces.ts';
 import { readRecord, type KnownStore, type StoreRecord } from './store-record.ts';
 
 export interface DirectoryView {
@@ -21,14 +22,14 @@ export interface DirectoryView {
   readonly remembered: KnownStore | undefined;
   /** Whether the files of the remembered store are deleted, or out of this process's reach. */
   readonly isMissing: boolean;
-  /** Whether a node has run on a store that the directory neither has nor remembers. */
+  /** Whether the last node ran on a store that the directory neither has nor remembers. */
   readonly hadOtherStore: boolean;
+  /** The names of the files which show that any node did; undefined if none do. */
+  readonly traces: readonly string[] | undefined;
   readonly hasCustomFiles: boolean;
 }
 
 const UNRECORDED: KnownStore = { kind: 'custom', isFromFunction: true };
-/** A node closes its store just before it gives the directory up. */
-const CLOSING_MS = 5_000;
 
 /** @param servedUntil the date until which a node has run on this directory, if that is known */
 export function viewDirectory(data: string, servedUntil?: number): DirectoryView {
@@ -43,8 +44,12 @@ export function viewDirectory(data: string, servedUntil?: number): DirectoryView
   const remembered = isUnrecorded ? UNRECORDED : recordedStore(record, inside);
   const isMissing = remembered?.path !== undefined && !exists(remembered);
   const isKnown = remembered !== undefined || record.kind !== undefined;
-  const hadOtherStore = !isKnown && showsOtherStore(data, inside, servedUntil);
-  return { data, record, inside, remembered, isMissing, hadOtherStore, hasCustomFiles };
+  const hadOtherStore = !isKnown && lastRanElsewhere(data, inside, servedUntil);
+  const hasTraces = isKnown
+    ? remembered === undefined && record.hadTraces === true
+    : hadOtherStore || onceRanElsewhere(data, inside);
+  const traces = hasTraces ? namesOfTraces(data) : undefined;
+  return { data, record, inside, remembered, isMissing, hadOtherStore, traces, hasCustomFiles };
 }
 
 function recordedStore(
@@ -55,32 +60,6 @@ function recordedStore(
   // A move takes effect when its copy appears, and updates the record afterwards.
   const isSource = movedFrom !== undefined && isSameStore(movedFrom, store);
   return isSource && inside.some((one) => one.kind === kind) ? undefined : store;
-}
-
-/** Looks for the traces of an instance under release 0.6.0, which wrote no record. */
-function showsOtherStore(
-  data: string,
-  inside: readonly StoreLocation[],
-  servedUntil: number | undefined,
-): boolean {
-  if (servedUntil !== undefined) {
-    const openAt = servedUntil - CLOSING_MS;
-    return inside.every(({ kind, path }) => kind === 'file' && lastUseOf(path) < openAt);
-  }
-  const isOfStore = (name: string): boolean =>
-    name.endsWith('-acknowledged') || existsSync(join(data, name, STORE_MARKER));
-  return inside.length === 0 && namesIn(data).some(isOfStore);
-}
-
-/** An open store keeps touching its owner file, and removes that when it closes. */
-function lastUseOf(path: string): number {
-  try {
-    const owner = statSync(join(path, OWNER), { throwIfNoEntry: false });
-    return Math.max(owner?.mtimeMs ?? 0, statSync(path).mtimeMs);
-  } catch {
-    // It is being moved, or belongs to another user.
-    return Infinity;
-  }
 }
 
 export function isSameStore(one: KnownStore, other: KnownStore): boolean {

@@ -6,7 +6,7 @@ import { replaceFile } from '../log-store/directory.ts';
 import { whileOpen } from '../log-store/fill/fill-store.ts';
 import { isBlank, makeDirectory, type LogStore } from '../log-store/index.ts';
 import { isMovedLink, removeMovedLink } from '../log-store/moved-link.ts';
-import { locationOf, realPathOf, type StoreLocation } from '../log-store/store-location.ts';
+import { locationOf, realPathOf } from '../log-store/store-location.ts';
 import { dateNow } from '../system/index.ts';
 import { loadKind, storeAt } from './built-in.ts';
 import {
@@ -24,9 +24,11 @@ import {
   builtInStore,
   checkFunction,
   checkGiven,
+  firstUseNotice,
   lossWarning,
   planBuiltIn,
   successorOf,
+  wayBack,
 } from './store-plan.ts';
 import { writeRecord, type KnownStore, type StoreRecord } from './store-record.ts';
 
@@ -61,8 +63,7 @@ export class ServiceStore {
       return;
     }
     const { location } = planBuiltIn(view, option, this.#startedAt);
-    const current = builtInStore(view);
-    if (current !== undefined) await checkReadable(current);
+    await checkReadable(view);
     await loadKind(location.kind);
   }
 
@@ -97,12 +98,16 @@ export class ServiceStore {
 
   async #builtIn(view: DirectoryView, named: DurableKind | undefined): Promise<LogStore> {
     const { type, location, warning } = planBuiltIn(view, named, this.#startedAt);
+    await checkReadable(view);
     const store = await storeAt(location);
     if (warning !== undefined) this.#log('warn', warning);
+    const notice = named && firstUseNotice(view, location);
+    if (notice !== undefined) this.#log('info', notice);
     const { kind, path } = currentStore(view) ?? location;
     const isSettled = view.remembered === undefined && view.inside.length <= 1;
     // Release 0.6.0 rejects other files in a directory that is a store itself, once it is emptied.
-    if (isSettled && path !== view.data && view.record.kind !== kind) this.#remember({ kind });
+    if (isSettled && path !== view.data && view.record.kind !== kind)
+      this.#remember({ kind, ...(view.traces && { hadTraces: true }) });
     if (type === 'open') {
       removeMovedLink(location.path);
       return store;
@@ -128,7 +133,8 @@ export class ServiceStore {
     if (from === undefined) return;
     if (to === this.#option) this.#remember({ kind: to, chosenAt: this.#startedAt });
     const stores = `from ${describeStore(from)} to ${describeStore(currentStore(this.#view())!)}`;
-    const advice = to === 'file' ? '' : `. A rollback also needs ${DRIVERS[to].name} now`;
+    const advice =
+      to === 'file' ? '' : `. They need ${DRIVERS[to].name} now. ${wayBack(this.#data)}`;
     const tookMs = Math.round(dateNow() - beganAt);
     this.#log('info', `moved the data ${stores} in ${tookMs} ms${advice}`);
   }
@@ -189,9 +195,11 @@ export class ServiceStore {
 }
 
 /** Says why a program that names another store, or none, needs a driver. */
-async function checkReadable(store: StoreLocation): Promise<void> {
+async function checkReadable(view: DirectoryView): Promise<void> {
+  const store = builtInStore(view);
+  if (store === undefined) return;
   await loadKind(store.kind).catch((cause: unknown) => {
-    const text = `the data are in ${store.path}, and ${messageOf(cause)}`;
+    const text = `the data are in ${store.path}, and ${messageOf(cause)}. ${wayBack(view.data)}`;
     throw new HoldfastError('wrong-driver', text, { cause });
   });
 }

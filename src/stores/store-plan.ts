@@ -33,7 +33,7 @@ export function planBuiltIn(
 ): BuiltInPlan {
   const { data, record, inside, remembered } = view;
   const current = builtInStore(view);
-  if (view.hadOtherStore && named !== undefined) throw unknownStore(view);
+  if (view.traces && named !== undefined) throw unknownStore(data, view.traces);
   if (view.hadOtherStore || current === undefined) {
     const location = current ?? locationIn(data, named ?? 'file');
     const hadData = view.hadOtherStore || record.kind !== undefined;
@@ -145,17 +145,38 @@ export function lossWarning({ data, remembered: store }: DirectoryView, used: Kn
   return `${fact}. If they are elsewhere, stop it, and see ${MANUAL}`;
 }
 
+/**
+ * Says with which data a name begins in a directory without a record. An instance may have left no
+ * trace there, so only a person knows whether these are the right ones.
+ */
+export function firstUseNotice(view: DirectoryView, location: StoreLocation): string | undefined {
+  const { data, record, remembered, inside } = view;
+  if (record.kind !== undefined || remembered || location.path === data) return undefined;
+  const fact = inside[0]
+    ? `this service begins with only the data in ${describeStore(inside[0])}`
+    : `${describeStore(location)} begins empty`;
+  return `${fact}. If \`store\` was an instance with other data before, see ${MANUAL}`;
+}
+
+/** Says how a build without the driver of the directory's store gets the data. */
+export function wayBack(data: string): string {
+  return (
+    "To roll back to a build without the driver, first start one that has it with `store: 'file'`" +
+    `, or stop the service and run \`npx holdfast change-store --data ${data} --to file\` there`
+  );
+}
+
 /** Whether the same relative path leads elsewhere, as after a deploy into a new folder. */
 function hasWandered(before: KnownStore, now: KnownStore): boolean {
   const isSameOption = now.kind === before.kind && now.relativePath === before.relativePath;
   return isSameOption && now.relativePath !== undefined && now.path !== before.path;
 }
 
-function unknownStore({ data }: DirectoryView): HoldfastError {
+function unknownStore(data: string, traces: readonly string[]): HoldfastError {
   return mismatch(
     `${data} does not show which store this service last used. Start it once with its former ` +
       'instance as `store`, with the full path of its data, and then name the new store. To go ' +
-      'on without those data, start once without `store`',
+      `on without those data, stop it, and move these out of that directory: ${traces.join(', ')}`,
   );
 }
 

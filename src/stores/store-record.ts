@@ -27,6 +27,8 @@ export interface StoreRecord {
   readonly movedFrom?: StoreLocation | undefined;
   /** The kind of the built-in store in the directory. */
   readonly kind?: string;
+  /** Whether a process without the option chose `kind`, despite the traces of another store. */
+  readonly hadTraces?: true;
 }
 
 export function recordFile(data: string): string {

@@ -56,6 +56,7 @@ const relativeIn = (folder: string) => inFolder(folder, () => new LevelLogStore(
 test('[SWAP-1] [SWAP-2] the newer of two processes decides, and others follow', async (t) => {
   const shop = new Directory(t);
   await shop.write('level');
+  assert.match(shop.log(), /^info: the level store ROOT.data.level begins empty.*an instance/);
   const [older, unnamed] = [shop.process('level'), shop.process()];
   await sleep(5);
   const newer = shop.process('sqlite');
@@ -203,14 +204,32 @@ test('[SWAP-4] a name fails if a node has run on a store that is not recorded', 
   await assert.rejects(shop.process('level').prepare(), remedy, 'as a replica');
   await opens(new FileLogStore({ path: join(shop.data, 'holdfast-log') }));
   await assert.rejects(shop.process('level').prepare(later), remedy);
+  await assert.rejects(shop.process('level').prepare(Date.now()), remedy, 'a script ran last');
   await shop.process().prepare(later);
   assert.match(shop.log(), /^warn: the last store of ROOT.data is missing/);
-  assert.equal((await shop.process('level').prepare(later)).kind, 'level');
+  await assert.rejects(shop.process('level').prepare(later), /: holdfast-store.json, a.db\*$/);
+  for (const name of readdirSync(shop.data).filter((one) => one !== 'holdfast-log'))
+    renameSync(join(shop.data, name), join(shop.root, name));
+  assert.equal((await shop.process('level').prepare()).kind, 'level');
+  assert.match(shop.log(), /^info: .* begins with only the data in the file store ROOT.data/);
+});
+
+test('[SWAP-4] a script does not hide the traces of an instance from a later name', async (t) => {
+  const shop = new Directory(t);
+  const instance = another(shop.root);
+  await shop.write(instance);
+  rmSync(join(shop.data, 'holdfast-store.json'));
+  await opens(await shop.process().prepare(Date.now()));
+  await assert.rejects(shop.process('level').check(Date.now()), /once with its former instance/);
+  await shop.kindFor(shop.process(instance));
+  for (const name of ['level', 'file'] as const)
+    assert.equal(await shop.kindFor(shop.process(name)), name);
 });
 
 test('[SWAP-4] a named store that was deleted gives a warning, and no error', async (t) => {
   const shop = new Directory(t);
   await shop.write('level');
+  shop.log();
   rmSync(join(shop.data, 'level'), { recursive: true });
   assert.equal((await shop.process('level').prepare(Date.now())).kind, 'level');
   assert.match(shop.log(), /^warn: the last store of ROOT.data is missing/);

@@ -47,6 +47,7 @@ for (const [at, to] of TOUR.slice(0, IS_FULL ? 6 : 2).entries()) {
   test(`[SWAP-3] a move from ${from} to ${to} lacks space, at once or later`, async (t) => {
     const shop = new Directory(t);
     await shop.write(from, randomBytes(1_500_000).toString('hex'));
+    shop.log();
     t.mock.method(fs, 'statfsSync', () => ({ blocks: 9_000, bsize: 1_000, bavail: 2_000 }));
     syncBuiltinESMExports();
     const kind = await shop.kindFor(shop.process(to)).finally(() => {

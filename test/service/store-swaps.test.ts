@@ -101,9 +101,16 @@ test('[SWAP-1] only a used driver is loaded, and a missing one is named', async 
   const output = await outputOf(project, args, { HOLDFAST_STORE: 'level' }, 1);
   assert.match(output, /needs a driver: run `npm install classic-level@3`/);
   assert.equal(reportIn(await outputOf(project, args)).run, 2);
-  await outputOf(project, [SHOP], { HOLDFAST_STORE: 'sqlite' });
+  const moved = await outputOf(project, [SHOP], { HOLDFAST_STORE: 'sqlite' });
   const rolledBack = await outputOf(project, args, { HOLDFAST_STORE: 'file' }, 1);
   assert.match(rolledBack, /the data are in \S+holdfast.db, and .*npm install better-sqlite3/);
+  const [discover] = await freeAddresses(1);
+  const asReplica = { HOLDFAST_DISCOVER: discover, HOLDFAST_DATA: /--data (\S+)/.exec(moved)![1] };
+  const [advice, command] = /`store: 'file'`.*`npx holdfast (.*?)`/.exec(moved)!;
+  for (const error of [rolledBack, await outputOf(project, args, asReplica, 1)])
+    assert.ok(error.includes(advice), error);
+  await outputOf(project, [HOLDFAST, ...command!.split(' ')]);
+  assert.equal(reportIn(await outputOf(project, args)).run, 4);
 });
 
 test('[SWAP-4] the log, scripts and commands find the store of an instance', async () => {

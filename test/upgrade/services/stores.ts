@@ -1,8 +1,9 @@
 /** Short programs change their store or use a new call after the upgrade, and are rolled back. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import type { Build } from '../builds.ts';
@@ -11,10 +12,12 @@ import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 
 const INSTANCE = "new FileLogStore({ path: 'own' })";
+const HIDDEN = "new FileLogStore({ path: 'hidden' })";
 const INSIDE = "new FileLogStore({ path: 'inside/holdfast-log' })";
 
 const COUNT = "registry.increment('a', 1, { timeout: '1m' })";
 const KEEP_TTL = "registry.put('a', 9, { keepTtl: true }).then((record) => record.ttlMs > 0)";
+const WINDOW = "registry.get('c').then(() => registry.increment('c', 1, { ttl: '1h' }))";
 const EXPIRE = "Promise.all(['a', 'b', 'a'].map((key) => registry.expire(key, '1h')))";
 
 /** Resolves to the result of a service's call, or to the code of its failure. */
@@ -49,13 +52,18 @@ export async function swapStores(
       assert.equal(await run(to, directory, options, call), expected);
     },
   ];
-  const steps = [
+  const hasCreationDates = statSync(directory).birthtimeMs > 0;
+  const aged = sleep(12_000);
+  const steps: NamedStep[] = [
+    step(from, 'script', HIDDEN, '1'),
+
     step(from, 'plain', 'undefined', '1'),
     step(to, 'plain', "'sqlite'", '2'),
     step(from, 'plain', 'undefined', 'data-directory'),
     step(to, 'plain', "'file'", '3'),
     step(from, 'plain', 'undefined', '4'),
     use(EXPIRE, false, 'true,false,true'),
+    use(WINDOW, false, '1'),
     use(KEEP_TTL, true, 'invalid-command'),
     step(from, 'plain', 'undefined', '5'),
     use(KEEP_TTL, false, 'true'),
@@ -70,6 +78,12 @@ export async function swapStores(
     step(to, 'inside', "'level'", '2'),
     step(from, 'inside', INSIDE, 'data-directory'),
     step(to, 'inside', INSIDE, '3'),
+
+    ['the directory is older than its next store', () => aged],
+    step(from, 'script', 'undefined', '1'),
+    ...(hasCreationDates ? [step(to, 'script', "'level'", 'configuration-mismatch')] : []),
+    step(to, 'script', HIDDEN, '2'),
+    step(to, 'script', "'level'", '3'),
   ];
   await runSteps(steps, report).finally(() => rmSync(directory, { recursive: true }));
 }
