@@ -122,11 +122,7 @@ export class Engine {
     // Nothing is applied yet. A snapshot is restored after the start, and reports its index then.
     raft.applied(NO_INDEX);
     this.peers = this.#part(peers);
-    this.clock = new ClusterClock(
-      raft,
-      () => runtime.environment.now(),
-      () => runtime.settings.electionTimeoutMs,
-    );
+    this.clock = this.#createClock();
     const isConnected = (id: NodeId): boolean => peers.connected(id) !== undefined;
     this.sender = this.#part(new PeerSender(transport, runtime, isConnected));
     this.writer = this.#part(this.#createWriter());
@@ -239,6 +235,20 @@ export class Engine {
     const { options, raft, peers } = this.context;
     if (options.autopilot === undefined) return undefined;
     return this.#part(new Autopilot(options, options.autopilot, raft, peers, stamp));
+  }
+
+  #createClock(): ClusterClock {
+    const { runtime, options } = this.context;
+    const { downtime } = options;
+    return new ClusterClock(
+      this.raft,
+      () => runtime.environment.now(),
+      () => runtime.settings.electionTimeoutMs,
+      downtime && {
+        date: () => runtime.environment.date?.() ?? 0,
+        froze: (ms, until) => downtime.froze(ms, until),
+      },
+    );
   }
 
   #createDowntime(): Downtime | undefined {

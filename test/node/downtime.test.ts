@@ -16,9 +16,13 @@ const ALL = ['a', 'b', 'c'];
 const HOUR_MS = 3_600_000;
 
 class Service {
-  readonly cluster = new Cluster(ALL);
+  readonly cluster: Cluster;
   readonly #registries = new Map<string, RegistryStateMachine>();
   countsDowntime = true;
+
+  constructor(names = ALL) {
+    this.cluster = new Cluster(names);
+  }
 
   /** Starts nodes whose wall clocks are ahead by this much. */
   start(names: readonly string[], aheadMs = 0): void {
@@ -47,6 +51,26 @@ class Service {
     await this.pass(500);
   }
 
+  async openSession(ttlMs: number): Promise<void> {
+    const { node } = await this.cluster.leader();
+    const terms = { ttlMs, label: '', metadata: new Uint8Array(0), trapExits: false };
+    node.propose(encodeCommand(BARE_HEADER, { type: 'openSession', ...terms }), () => undefined);
+    await this.pass(500);
+  }
+
+  /** The whole seconds that the leader's sessions have left. */
+  async sessionsLeft(): Promise<number[]> {
+    const { leases } = this.#registries.get((await this.cluster.leader()).id)!.leaderSide;
+    return leases.lastLeft.map(([, ms]) => Math.round(ms / 1000));
+  }
+
+  /** Resolves just before the nodes wake, so that the next calls are their first. */
+  async freezeAll(forMs: number, isAsleep: boolean): Promise<void> {
+    const { cluster } = this;
+    for (const { life } of cluster.running()) life.pause(cluster.world.now + forMs, isAsleep);
+    await this.pass(forMs - 1);
+  }
+
   async pass(ms: number): Promise<void> {
     const { world } = this.cluster;
     await world.runUntil(world.now + ms);
@@ -64,9 +88,13 @@ class Service {
     await world.until('all have started', () => running.every((one) => one.isStarted));
     const results: string[] = [];
     const consistencies: readonly Consistency[] = ['local', 'lease', 'linearizable'];
-    for (const { id, node } of running) {
+    for (const { id, node, life } of running) {
       for (const consistency of consistencies)
-        node.readBarrier(consistency, (error) => results.push(error ? 'fails' : this.#keysOf(id)));
+        life.run(() =>
+          node.readBarrier(consistency, (error) =>
+            results.push(error ? 'fails' : this.#keysOf(id)),
+          ),
+        );
     }
     await world.until('all reads end', () => results.length === 3 * running.length);
     return [...new Set(results)];
@@ -91,10 +119,10 @@ class Service {
 }
 
 /** Returns a running service, whose snapshots have keys for 20 s and for 100 s. */
-async function started(countsDowntime = true): Promise<Service> {
-  const service = new Service();
+async function started(countsDowntime = true, names = ALL): Promise<Service> {
+  const service = new Service(names);
   service.countsDowntime = countsDowntime;
-  service.start(ALL);
+  service.start(names);
   await service.put('short', 20_000);
   await service.put('long', 100_000);
   const saved = service.cluster.running().map(({ node }) => node.saveSnapshot());
@@ -181,4 +209,27 @@ test('[SERVICE-31] clocks that are set while the nodes run expire no key', async
   await service.cluster.crash((await service.cluster.leader()).id);
   for (const { life } of service.cluster.running()) life.leap('wall', HOUR_MS);
   assert.deepEqual(await service.read(), ['short,long']);
+});
+
+test('[SERVICE-33] a freeze counts for keys, and not for sessions', async () => {
+  for (const names of [['a'], ALL]) {
+    for (const isAsleep of [false, true]) {
+      const service = await started(true, names);
+      await service.openSession(10_000);
+      await service.freezeAll(60_000, isAsleep);
+      assert.deepEqual(await service.read(), ['long']);
+      const [seconds] = await service.sessionsLeft();
+      assert.ok(seconds! >= 8 && seconds! <= 10, `${seconds} s are left`);
+    }
+  }
+});
+
+test('[SERVICE-33] no freeze counts on fixed peers, nor by the monotonic clock alone', async () => {
+  const [fixed, service] = [await started(false), await started()];
+  await fixed.freezeAll(60_000, false);
+  for (const { life } of service.cluster.running()) life.clock.jump(60_000);
+  for (const one of [fixed, service]) {
+    await one.pass(2_000);
+    assert.deepEqual(await one.read(), ['short,long']);
+  }
 });

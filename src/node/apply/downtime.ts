@@ -4,7 +4,8 @@ import type { LogStore } from '../../log-store/index.ts';
 import type { LogIndex, Raft, Term } from '../../raft/index.ts';
 import type { CampaignPermit } from '../calls/campaign-permit.ts';
 import type { Peers } from '../members/peers.ts';
-import type { DatedState } from '../runtime/contract.ts';
+import type { ClusterClock } from '../runtime/cluster-clock.ts';
+import type { DatedState } from '../runtime/dated-state.ts';
 import { noteIn } from '../runtime/log-note.ts';
 import { nextIteration, settle, type Runtime } from '../runtime/runtime.ts';
 import type { Applier } from './applier.ts';
@@ -15,6 +16,7 @@ const WINDOW_ENTRIES = 4_096;
 interface Parts {
   readonly raft: Raft;
   readonly applier: Applier;
+  readonly clock: ClusterClock;
   readonly peers: Peers;
   readonly permit: CampaignPermit;
 }
@@ -63,7 +65,8 @@ export class Downtime {
    */
   get hasOverdue(): boolean {
     this.tick();
-    if (this.#state.hasOverdueAt(this.#parts.applier.time)) return true;
+    const { applier, clock } = this.#parts;
+    if (this.#state.hasOverdueAt(Math.max(applier.time, clock.timeAfterFreeze))) return true;
     if (this.#phase !== 'restarted') return false;
     const date = this.#runtime.environment.date?.() ?? 0;
     return this.#state.hasOverdueAt(this.#state.timeAt(date, undefined));

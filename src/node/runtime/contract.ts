@@ -12,6 +12,7 @@ import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
+import type { DatedState } from './dated-state.ts';
 import type { CallTiming } from './call-timing.ts';
 import type { LogBudget, NodeSettings } from './settings.ts';
 import type { ServiceUpgrades } from './service-upgrades.ts';
@@ -91,19 +92,6 @@ export interface LogNoteKeeper {
    * a snapshot is taken there.
    */
   read(note: Uint8Array, time: number, index: number): void;
-}
-
-/** What a node needs to know of the state in order to count downtime. */
-export interface DatedState {
-  /**
-   * Returns the cluster time of a date, by a leader's note or else by the last one that was
-   * applied; 0 without any.
-   */
-  timeAt(date: number, note: Uint8Array | undefined): number;
-  /** Whether reads may still show something that a command of this cluster time would expire. */
-  hasOverdueAt(time: number): boolean;
-  /** Gets the cluster time at each tick, since the log of an idle follower does not show it. */
-  timeReached(time: number): void;
 }
 
 /** The time in which no other node can be elected, in one term that this node leads. */

@@ -79,6 +79,8 @@ export class SessionLeases {
   reached = 0;
   /** Cluster time of the last proposed tick; -Infinity when there was none since the election. */
   #tickAt = -Infinity;
+  /** The last freeze since the election. */
+  #freeze: { readonly ms: number; readonly until: number } | undefined;
 
   constructor(state: () => RegistryState) {
     this.#state = state;
@@ -129,7 +131,19 @@ export class SessionLeases {
     this.#leases.clear();
     this.#queue.clear();
     this.#tickAt = -Infinity;
+    this.#freeze = undefined;
     this.#now = 0;
+  }
+
+  /** Extends all leases by the time in which this leader was frozen, and so could renew none. */
+  froze(ms: number, until: number): void {
+    if (!this.#leading) return;
+    this.#freeze = { ms, until };
+    this.#now += ms;
+    for (const lease of this.#leases.values()) {
+      lease.deadline += ms;
+      lease.queuedAt += ms;
+    }
   }
 
   /** Adds the lease of a session that was opened at cluster time `time`. */
@@ -137,7 +151,8 @@ export class SessionLeases {
     // A retried `openSession` returns the same session again, which already has its lease.
     if (!this.#leading || this.#leases.has(session)) return;
     if (this.#queue.size > 2 * this.#state().store.sessions.size + STALE_LEASES) this.#dropClosed();
-    const deadline = time + ttlMs;
+    const frozenMs = this.#freeze && time < this.#freeze.until ? this.#freeze.ms : 0;
+    const deadline = time + ttlMs + frozenMs;
     const lease: Lease = { session, ttlMs, deadline, queuedAt: deadline, expiring: false };
     this.#leases.set(session, lease);
     this.#queue.push(lease);

@@ -86,6 +86,7 @@ export function datedState(registry: RegistryStateMachine): DatedState {
       note === undefined ? registry.dates.timeAt(date) : Math.floor(date) - originIn(note),
     hasOverdueAt: (time) => registry.hasOverdueAt(time),
     timeReached: (time) => registry.timeReached(time),
+    froze: (ms, until) => registry.leaderSide.leases.froze(ms, until),
   };
 }
 
