@@ -1,4 +1,5 @@
 /** A store for express-rate-limit, whose counters all processes share. */
+import { Turns } from '../../src/base/index.ts';
 import {
   compare,
   HoldfastError,
@@ -10,7 +11,6 @@ import { warnOnce } from '../../src/system/index.ts';
 import { checkArgument, keyPart, storeSettings } from './arguments.ts';
 import { KeyCount } from './key-count.ts';
 import { LocalCounters } from './local-counters.ts';
-import { Turns } from './turns.ts';
 
 /** Options of `rateLimitStore`. */
 export interface RateLimitStoreOptions {

@@ -1,9 +1,9 @@
 /** A store for express-session, whose logins all processes share. */
 import { callbackify, isDeepStrictEqual } from 'node:util';
+import { Turns } from '../../src/base/index.ts';
 import type { Registry } from '../../src/client/index.ts';
 import { checkArgument, storeSettings } from './arguments.ts';
 import { StoredSessions, type Fields } from './stored-sessions.ts';
-import { Turns } from './turns.ts';
 
 /** Options of `sessionStore`. */
 export interface SessionStoreOptions {

@@ -98,14 +98,28 @@ export class StoredSessions {
     }
   }
 
-  /** Extends a session's TTL. It does without `expire`, so it also works during an upgrade. */
+  /** Extends a session's TTL. A put comes first, since `op.expire` fails during an upgrade. */
   async touch(id: string, ttlMs: number): Promise<void> {
     const stored = await this.read(id);
     if (stored === undefined) return;
     const { first, data } = stored;
     // The first touch always writes: see `OldestSessions`.
     if (first.version > 1 && (first.ttlMs ?? 0) >= FRESH_SHARE * ttlMs) return;
-    await this.#write(id, partsOf(data), ttlMs, isUnchanged(stored));
+    try {
+      await this.#write(id, partsOf(data), ttlMs, isUnchanged(stored));
+    } catch (error) {
+      if (!(error instanceof HoldfastError && error.code === 'state-full')) throw error;
+      await this.#expire(id, stored, ttlMs);
+    }
+  }
+
+  async #expire(id: string, stored: Stored, ttlMs: number): Promise<void> {
+    const keys = Array.from({ length: stored.partCount }, (_, at) => this.#keyOf(id, at));
+    await this.#registry
+      .txn()
+      .if(isUnchanged(stored))
+      .then(...keys.map((key) => op.expire(key, `${ttlMs}ms`)))
+      .commit();
   }
 
   async destroy(id: string): Promise<void> {

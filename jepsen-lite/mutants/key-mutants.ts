@@ -6,9 +6,9 @@ export const keyMutants: readonly Mutant[] = [
     id: 'counter-ttl',
     breaks: 'an increment creates its key without the TTL',
     foundBy: 'workload',
-    file: 'src/client/transactions/operations.js',
-    text: 'ttlMs: readTtl(ttl), ephemeral',
-    replacement: 'ttlMs: 0, ephemeral',
+    file: 'src/registry/commands/txn-plan.js',
+    text: 'ttlMs: op.ttlMs ?? 0',
+    replacement: 'ttlMs: 0',
     workload: 'own-keys',
   },
   {

@@ -105,8 +105,8 @@ export const registryMutants: readonly Mutant[] = [
     breaks: "an increment removes the key's TTL",
     foundBy: 'workload',
     file: 'src/registry/commands/transactions.js',
-    text: 'expiresAt: before?.expiresAt,',
-    replacement: 'expiresAt: undefined,',
+    text: '? before.expiresAt :',
+    replacement: '? undefined :',
     workload: OWN_KEYS,
   },
   {

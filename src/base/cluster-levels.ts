@@ -145,6 +145,10 @@ const FEATURES = {
   expire: 7,
   /** A put can keep the expiry time of its key. */
   keepTtl: 7,
+  /** An increment can give a TTL to the key that it creates. */
+  incrementTtl: 7,
+  /** Transactions that only set TTLs have a reserve in a full state. */
+  ttlReserve: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;
@@ -183,4 +187,11 @@ export function levelFor(feature: Feature): number {
 /** Returns the first release that supports a level; undefined for an unknown level. */
 export function releaseOf(level: number): string | undefined {
   return RELEASES[level - FIRST_LEVEL];
+}
+
+/** Returns the message for a command that is beyond the cluster's level. */
+export function needsLevel(needed: number, level: number): string {
+  const rule = `this needs cluster level ${needed}, but it is at ${level}`;
+  const remedy = '`holdfast level` shows what it waits for, usually an upgrade of a member';
+  return `${rule}; ${remedy} to ${releaseOf(needed) ?? 'a later release'}`;
 }

@@ -52,6 +52,7 @@ export * from './setting-table.ts';
 export * from './slow-link.ts';
 export type * from './state-entries.ts';
 export * from './stop-plan.ts';
+export { Turns } from './turns.ts';
 export * from './unicode.ts';
 export * from './units.ts';
 export * from './unreachable.ts';

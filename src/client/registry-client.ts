@@ -184,7 +184,7 @@ export class RegistryClient implements Registry {
   }
 
   increment(key: Key, by = 1, options: IncrementOptions = {}): Promise<number> {
-    return increment(this.#commit, key, by, options);
+    return increment(this.#commit, this.#calls.link.level ?? 0, key, by, options);
   }
 
   update(key: Key, change: Change, options: UpdateOptions = {}): Promise<RegistryRecord> {

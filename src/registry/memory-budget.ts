@@ -17,6 +17,11 @@ export const JOBS_SHARE = 0.5;
  * session before it can delete anything.
  */
 export const SESSIONS_SHARE = 1.1;
+/**
+ * TTLs can be set up to this share of the limit. That adds only history, which a full state
+ * compacts. It still needs a bound, since a snapshot may keep the copied values from being freed.
+ */
+export const TTLS_SHARE = 1.45;
 /** History that takes at most this share of the limit is never compacted for lack of memory. */
 export const SMALL_HISTORY_SHARE = 0.05;
 /** Cached results get this share of the limit even in a full state, so that deletes still work. */

@@ -116,7 +116,10 @@ test('[API-76] invalid input throws where it is given', async () => {
   assert.throws(() => compare.version('k').equals(-1), /version is -1/);
   assert.throws(() => compare.value({ from: '' }), { code: 'invalid-key' });
   const twice = registry.txn().then(op.put('k', '1'), op.delete('k')).commit();
-  assert.match((await failure(run(twice))).message, /"k" is changed twice.*take \{ ttl \}/);
+  assert.match(
+    (await failure(run(twice))).message,
+    /"k" is changed twice.*Only op.expire may follow/,
+  );
   const many = Array.from({ length: 257 }, (_, i) => op.get(`k${i}`));
   const big = await failure(
     run(

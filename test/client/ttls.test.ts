@@ -69,7 +69,7 @@ test('[API-1002] with keepTtl, only a new key gets a TTL', async () => {
   assert.equal((await run(registry.put('k', '5', { keepTtl }))).expiresAt, undefined);
 });
 
-for (const level of [2, undefined]) {
+for (const level of [2, 6, undefined]) {
   test(`[API-1003] a counter's window begins anew, at level ${level ?? 'newest'}`, async () => {
     const { registry, run, time } = raisedHarness({ defaultTtl: '1m' }, level);
     const counters = registry.as(codecs.schema(z.number()));
@@ -84,6 +84,58 @@ for (const level of [2, undefined]) {
     assert.deepEqual([a?.text(), a?.ttlMs, b?.ttlMs], ['-1', 5000, undefined]);
   });
 }
+
+test('[API-1003] at level 7 an increment with a TTL is one operation', async () => {
+  const { registry, cluster, run } = raisedHarness();
+  await run(registry.put('other', ''));
+  const sent: unknown[] = [];
+  const apply = cluster.apply.bind(cluster);
+  cluster.apply = (bytes) => {
+    const { command } = decodeCommand(bytes);
+    if (command.type === 'txn') sent.push(...command.success);
+    return apply(bytes);
+  };
+  await run(registry.increment('k', 1, { ttl: '1s' }));
+  await run(
+    registry
+      .txn()
+      .then(op.increment('k', 1, { ttl: '1s' }))
+      .commit(),
+  );
+  const native = { type: 'increment', key: 'k', by: 1, ttlMs: 1000 };
+  assert.deepEqual(sent, [native, native]);
+});
+
+test('[API-1001] an expire after a write of its key makes one version with it', async () => {
+  const { registry, run, time } = raisedHarness({ defaultTtl: '1h' });
+  const expire = op.expire('k', '5s');
+  const writes = [
+    op.increment('k', 1, { ttl: '1s' }),
+    op.increment('k'),
+    op.put('k', '3'),
+    op.put('k', '4', { keepTtl: true }),
+  ];
+  for (const [at, write] of writes.entries()) {
+    const [written, found] = (await run(registry.txn().then(write, expire).commit())).results;
+    assert.deepEqual([written?.json(), written?.ttlMs, found], [at + 1, 5000, true]);
+    await time.advance(4000);
+    assert.equal((await run(registry.get('k')))?.version, at + 1);
+  }
+  for (const twice of [
+    [expire, op.increment('k')],
+    [op.delete('k'), expire],
+  ]) {
+    const error = await run(
+      failure(
+        registry
+          .txn()
+          .then(...twice)
+          .commit(),
+      ),
+    );
+    assert.match(error.message, /changed twice/);
+  }
+});
 
 test('[API-1006] a node of an older release rejects only the write that is too new', async () => {
   const isTooNew = (bytes: Uint8Array): boolean => {

@@ -244,6 +244,8 @@ test('[SM-77] a machine sees the owner and the version that an operation gives a
     ops.map((op) => outcomeOf(rig, txn([op, read]), session)[1]),
     [session, session, session, 0].map((owner, at) => [owner, at + 1]),
   );
+  const expire: TxnOp = { type: 'expire', key: 'k', ttlMs: 5 };
+  assert.deepEqual(outcomeOf(rig, txn([owned, expire, read]), session)[2], [session, 5]);
 });
 
 test('[SM-77] a key that a machine deletes is gone, also if the machine has just put it', () => {

@@ -174,15 +174,32 @@ const keptPut = fc.record({
 });
 const ttlOp: fc.Arbitrary<TxnOp> = fc.oneof(
   fc.record({ type: fc.constant('expire' as const), key, ttlMs }),
+  fc.record({ type: fc.constant('increment' as const), key, by: fc.nat(5), ttlMs }),
   keptPut,
   leasePut.map((put) => ({ ...put, keepTtl: true as const })),
 );
+
+function nestedIf(isNested: boolean, op: TxnOp): TxnOp {
+  return isNested ? { type: 'txn', compares: [], success: [op], failure: [] } : op;
+}
+
+/** A write and an `expire` of its key, in either order. */
+const writeAndExpire: fc.Arbitrary<TxnOp[]> = fc
+  .tuple(ttlOp, ttlMs, fc.boolean(), fc.boolean())
+  .chain(([write, ms, nestsWrite, nestsExpire]) => {
+    const expire = { type: 'expire', key: 'key' in write ? write.key : '', ttlMs: ms } as const;
+    const ops = [nestedIf(nestsWrite, write), nestedIf(nestsExpire, expire)];
+    return fc.constantFrom(ops, ops.toReversed());
+  });
 
 /** The same with parts that only the newest level has. */
 const leaseTxn: fc.Arbitrary<TxnCommand> = fc
   .tuple(
     fc.array(leaseCompare, { maxLength: 1 }),
-    fc.array(fc.oneof(leasePut, ttlOp), { minLength: 1, maxLength: 2 }),
+    fc.oneof(
+      { weight: 2, arbitrary: fc.array(fc.oneof(leasePut, ttlOp), { minLength: 1, maxLength: 2 }) },
+      { weight: 1, arbitrary: writeAndExpire },
+    ),
     anyTxn(2),
   )
   .map(([compares, puts, txn]) => ({

@@ -80,6 +80,7 @@ function needsLeases(command: RegistryCommand): boolean {
     (op) =>
       op.type === 'leasePut' ||
       op.type === 'expire' ||
+      (op.type === 'increment' && 'ttlMs' in op) ||
       'keepTtl' in op ||
       (op.type === 'txn' && needsLeases(op)),
   );

@@ -1,7 +1,7 @@
 /** Sessions and locks in a state that is far beyond its memory limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EXCLUSIVE, type RegistryCommand } from '../../src/registry/index.ts';
+import { EXCLUSIVE, type RegistryCommand, type TxnOp } from '../../src/registry/index.ts';
 import { rejected, resultOf, Rig } from './rig.ts';
 
 const LIMIT_BYTES = 1_200_000;
@@ -55,4 +55,18 @@ test('[REG-920] from level 6 on, a state far beyond its limit admits some small 
     assert.equal(results.filter(({ type }) => type !== 'error').length, level === 6 ? 25 : 0);
     rejected(results.at(-1)!, 'state-full');
   }
+});
+
+test('[API-1001] a full state sets TTLs without end, but takes no data with them', () => {
+  const rig = new Rig();
+  rig.raise();
+  for (let i = 0; i < 61; i++) rig.put(`k${i}`, 'x'.repeat(20_000));
+  rig.do({ type: 'setMemoryLimit', limit: { heapBytes: LIMIT_BYTES, totalBytes: LIMIT_BYTES } });
+  const run = (...success: TxnOp[]) => rig.do({ type: 'txn', compares: [], success, failure: [] });
+  const expire = { type: 'expire', key: 'k0', ttlMs: 60_000 } as const;
+  for (let i = 0; i < 200; i++) resultOf(run(expire), 'txn');
+  const put = { ...expire, type: 'leasePut', lease: undefined, isSession: true } as const;
+  resultOf(run({ ...put, value: undefined }), 'txn');
+  rejected(run({ ...put, value: new Uint8Array(1) }), 'state-full');
+  rejected(run(expire, { type: 'increment', key: 'n', by: 1 }), 'state-full');
 });

@@ -78,6 +78,8 @@ export class TxnModel {
   readonly #host: TxnHost;
   readonly #header: CommandHeader;
   readonly #before: ReadonlyMap<string, KeyRecord>;
+  /** The last `expire` of each key, in the branches that run. */
+  readonly #expires = new Map<string, Extract<TxnOp, { type: 'expire' }>>();
 
   constructor(host: TxnHost, header: CommandHeader) {
     this.#host = host;
@@ -92,12 +94,20 @@ export class TxnModel {
     insist(partsOf(txn) <= limits.maxTxnOps, 'too-large');
     this.#check(txn);
     for (const path of pathsOf(txn)) insist(!repeats(path), 'invalid-argument');
+    this.#findExpires(txn);
     try {
       return this.#branch(txn);
     } catch (error) {
       keys.clear();
       for (const [key, record] of this.#before) keys.set(key, record);
       throw error;
+    }
+  }
+
+  #findExpires({ compares, success, failure }: TxnCommand): void {
+    for (const op of compares.every((compare) => this.#holds(compare)) ? success : failure) {
+      if (op.type === 'txn') this.#findExpires(op);
+      if (op.type === 'expire') this.#expires.set(op.key, op);
     }
   }
 
@@ -117,8 +127,8 @@ export class TxnModel {
         const validTtl = Number.isInteger(ttlMs) && ttlMs >= 0 && ttlMs <= limits.maxTtlMs;
         insist(validTtl && (this.#header.session !== 0 || !ephemeral), 'invalid-argument');
       }
-      if (op.type === 'leasePut' || op.type === 'expire') {
-        const { ttlMs } = op;
+      if (op.type === 'leasePut' || op.type === 'expire' || op.type === 'increment') {
+        const { ttlMs = 0 } = op;
         const validTtl = Number.isInteger(ttlMs) && ttlMs >= 0 && ttlMs <= limits.maxTtlMs;
         insist(validTtl, 'invalid-argument');
       }
@@ -186,7 +196,7 @@ export class TxnModel {
       case 'expire': {
         const record = host.keys.get(op.key);
         insist(!host.lockedToOthers(this.#header, op.key), 'locked');
-        if (record !== undefined) this.#put({ ...record, expiresAt: expiryOf(host, op) });
+        if (record !== undefined && record === this.#before.get(op.key)) this.#put(record);
         return { type: 'count', count: record === undefined ? 0 : 1 };
       }
       case 'increment': {
@@ -195,7 +205,8 @@ export class TxnModel {
         insist(!host.lockedToOthers(this.#header, op.key), 'locked');
         insist(/^-?\d+$/.test(text), 'invalid-argument');
         const value = Uint8Array.from(Buffer.from(String(Number(text) + op.by)));
-        const { session, expiresAt } = record ?? { session: 0 as KeyRecord['session'] };
+        const session = record?.session ?? (0 as SessionId);
+        const expiresAt = expiryOf(host, { ttlMs: 0, ...op, keepTtl: true });
         return this.#put({ key: op.key, value, session, expiresAt });
       }
       case 'machine':
@@ -224,7 +235,9 @@ export class TxnModel {
 
   #put(what: Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>): TxnOpResult {
     insist(!this.#host.lockedToOthers(this.#header, what.key), 'locked');
-    this.#host.write(this.#header, what);
+    const expire = this.#expires.get(what.key);
+    const expiresAt = expire ? expiryOf(this.#host, expire) : what.expiresAt;
+    this.#host.write(this.#header, { ...what, expiresAt });
     return { type: 'put', view: this.#host.view(what.key) };
   }
 
@@ -328,5 +341,6 @@ function collide(one: Change, other: Change): boolean {
     change.type === 'deleteRange' ? change : { start: change.key, end: `${change.key}\0` },
   );
   const isPut = ({ type }: Change): boolean => type !== 'delete' && type !== 'deleteRange';
+  if (isPut(one) && other.type === 'expire') return false;
   return (isPut(one) && isWithin(a!.start, b!)) || (isPut(other) && isWithin(b!.start, a!));
 }

@@ -5,7 +5,8 @@ import { promisify } from 'node:util';
 import { LocalCounters } from '../../adapters/express/local-counters.ts';
 import { rateLimitStore } from '../../adapters/express/rate-limit.ts';
 import { sessionStore } from '../../adapters/express/session.ts';
-import { Holdfast, testService, type Registry } from '../../src/index.ts';
+import { Holdfast, MemoryLogStore, testService, type Registry } from '../../src/index.ts';
+import { freeAddresses } from '../support/ports.ts';
 
 type Done<Result = void> = (error: unknown, result: Result) => void;
 type Data = Record<string, unknown>;
@@ -114,6 +115,36 @@ test('[FRAMEWORK-9] a touch extends a whole session, and leaves a fresh one alon
   assert.deepEqual(await sessions.get('a'), large);
   await node.advance('31s');
   assert.equal(await node.registry.count(), 0);
+});
+
+test('[FRAMEWORK-9] a touch works in a full state, also beside writes that fail', async () => {
+  const peers = { a: (await freeAddresses(1))[0]! };
+  const options = { settings: { maxStateBytes: 2e6 }, log: () => undefined };
+  await using node = await Holdfast.start({
+    id: 'a',
+    peers,
+    store: new MemoryLogStore(),
+    ...options,
+  });
+  const { registry } = node;
+  const sessions = sessionsOf(registry);
+  await sessions.set('a', login('x'.repeat(30_000)));
+  let keys = 0;
+  const add = () => registry.put(`filler/${keys++}`, 'x'.repeat(3_000));
+  await assert.rejects(
+    async () => {
+      for (;;) await add();
+    },
+    { code: 'state-full' },
+  );
+  await sessions.touch('a', { cookie: { originalMaxAge: 900_000 } });
+  const { records } = await registry.list({ prefix: 'express-sessions/' });
+  assert.equal(records.filter(({ ttlMs }) => ttlMs! > 800_000).length, 30);
+  const [, isSet] = await Promise.all([
+    Promise.allSettled(times(5, add)),
+    registry.expire('filler/0', '1h'),
+  ]);
+  assert.ok(isSet);
 });
 
 test('[FRAMEWORK-9] neither a touch nor a save undoes a logout', async () => {

@@ -31,7 +31,7 @@ export interface Operation<Result> {
    * transaction then cannot be sent without a session.
    */
   readonly needsSession: boolean;
-  encode(defaultTtlMs: number): TxnOp;
+  encode(defaultTtlMs: number, level?: number): TxnOp;
   read(result: TxnOpResult): Result;
 }
 
@@ -85,7 +85,7 @@ export interface Branches<Then extends Operations, Else extends Operations> {
   then<More extends Operations>(...operations: More): Branches<[...Then, ...More], Else>;
   else<More extends Operations>(...operations: More): Branches<Then, [...Else, ...More]>;
   readonly needsSession: boolean;
-  encode(defaultTtlMs: number): TxnCommand;
+  encode(defaultTtlMs: number, level?: number): TxnCommand;
   read(branch: { succeeded: boolean; results: readonly TxnOpResult[] }): BranchOutcome<Then, Else>;
 }
 

@@ -4,8 +4,8 @@ import {
   HoldfastError,
   knownErrorCode,
   MalformedBytesError,
+  needsLevel,
   oneLine,
-  releaseOf,
   type Outcome,
 } from '../../base/index.ts';
 import type { Response } from '../../protocol/index.ts';
@@ -38,10 +38,7 @@ export function errorFromWire(response: Extract<Response, { type: 'error' }>): H
 export function withLevel(error: HoldfastError, command: Uint8Array, level: number): HoldfastError {
   const needed = levelForCommand(command);
   if (error.code !== 'invalid-command' || level === 0 || needed <= level) return error;
-  const rule = `this needs cluster level ${needed}, but it is at ${level}`;
-  const remedy = `\`holdfast level\` shows what it waits for, usually an upgrade of a member`;
-  const text = `${rule}; ${remedy} to ${releaseOf(needed)}`;
-  return new HoldfastError(error.code, text, { outcome: error.outcome });
+  return new HoldfastError(error.code, needsLevel(needed, level), { outcome: error.outcome });
 }
 
 /** Returns the error for a call whose signal aborted while it was in progress. */

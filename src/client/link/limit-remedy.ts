@@ -12,7 +12,7 @@ const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
 ]);
 
 const ONE_CHANGE =
-  'give each key one operation. In place of op.expire, op.put and op.increment take { ttl }';
+  'give each key one operation. Only op.expire may follow its op.put or op.increment';
 
 /**
  * Rewords a node's message, and appends the command that changes the exceeded limits. This is done

@@ -1,7 +1,14 @@
 import { knownOptions } from '../values/option-names.ts';
-import { bugError, HoldfastError, prefixEnd } from '../../base/index.ts';
+import {
+  bugError,
+  byteStringToBytes,
+  HoldfastError,
+  prefixEnd,
+  supports,
+} from '../../base/index.ts';
 import {
   leaseWith,
+  type ByteString,
   type KeyTtl,
   type KeyView,
   type LeaseId,
@@ -133,7 +140,7 @@ export function rereadOperation(key: Key): Operation<RegistryRecord | undefined>
   });
 }
 
-/** Builds an increment. With a TTL it is a transaction that puts an absent key instead. */
+/** Builds an increment. It needs no new level, also with a TTL. */
 export function incrementOperation(
   key: Key,
   by: number,
@@ -148,12 +155,25 @@ export function incrementOperation(
   }
   const add = { type: 'increment', key: encodeKey(key), by } as const;
   if (ttl === undefined) return operation(add, readPut);
-  const value = encodeValue(`${by}`);
-  const put = { type: 'put', key: add.key, value, ttlMs: readTtl(ttl), ephemeral: false } as const;
-  return operation(
-    { type: 'txn', compares: [compare.absent(key).encoded], success: [put], failure: [add] },
-    (result) => readPut(resultAs(result, 'txn').results[0]!),
-  );
+  const ttlMs = readTtl(ttl);
+  return {
+    needsSession: false,
+    encode: (_, level = 0) =>
+      supports(level, 'incrementTtl')
+        ? { type: 'increment', key: add.key, by, ttlMs }
+        : putOrIncrement(add.key, by, ttlMs),
+    read: (result) => readPut(result.type === 'txn' ? result.results[0]! : result),
+  };
+}
+
+/** Stands in for an increment with a TTL below its level. */
+function putOrIncrement(key: ByteString, by: number, ttlMs: number): TxnOp {
+  return {
+    type: 'txn',
+    compares: [compare.absent(byteStringToBytes(key)).encoded],
+    success: [{ type: 'put', key, value: encodeValue(`${by}`), ttlMs, ephemeral: false }],
+    failure: [{ type: 'increment', key, by }],
+  };
 }
 
 /** Wraps a state machine command as an operation. The result is what the machine returned. */
@@ -181,7 +201,7 @@ export const op = {
   },
   /**
    * Adds to an integer stored as decimal text. An absent key counts as 0. The result is the new
-   * record. With `ttl`, which only a new key gets, it counts as four operations, nested once.
+   * record. With `ttl`, which only a new key gets, it may count as four operations, nested once.
    */
   increment: (
     key: Key,
@@ -191,7 +211,10 @@ export const op = {
     knownOptions('op.increment', options);
     return incrementOperation(key, by, options.ttl);
   },
-  /** Gives a key a new TTL. The result is false if there is no such key. Requires level 7. */
+  /**
+   * Gives a key a new TTL. The result is false if there is no such key. After a put or increment of
+   * the key, it sets the TTL of that write. Requires level 7.
+   */
   expire: (key: Key, ttl: Duration): Operation<boolean> =>
     operation(
       { type: 'expire', key: encodeKey(key), ttlMs: readTtl(ttl) },
@@ -241,7 +264,7 @@ export const op = {
     branches: Branches<Then, Else>,
   ): Operation<BranchOutcome<Then, Else>> => ({
     needsSession: branches.needsSession,
-    encode: (defaultTtlMs) => branches.encode(defaultTtlMs),
+    encode: (defaultTtlMs, level) => branches.encode(defaultTtlMs, level),
     read: (result) => branches.read(resultAs(result, 'txn')),
   }),
 };

@@ -48,12 +48,13 @@ function comparisonOf(key: Key, expected: Expected): Comparison {
 
 export async function increment(
   commit: Commit,
+  level: number,
   key: Key,
   by: number,
   options: IncrementOptions,
 ): Promise<number> {
   knownOptions('increment', options);
-  const record = await commitOne(commit, incrementOperation(key, by, options.ttl), options);
+  const record = await commitOne(commit, incrementOperation(key, by, options.ttl), options, level);
   return Number(record.text());
 }
 
@@ -84,8 +85,9 @@ async function commitOne<Result>(
   commit: Commit,
   operation: Operation<Result>,
   options: WriteOptions,
+  level?: number,
 ): Promise<Result> {
-  const encoded = operation.encode(0);
+  const encoded = operation.encode(0, level);
   const txn: TxnCommand =
     encoded.type === 'txn'
       ? encoded

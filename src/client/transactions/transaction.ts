@@ -64,12 +64,12 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
     return new BranchBuilder(this.#comparisons, this.#then, [...this.#else, ...operations]);
   }
 
-  encode(defaultTtlMs: number): TxnCommand {
+  encode(defaultTtlMs: number, level?: number): TxnCommand {
     return {
       type: 'txn',
       compares: this.#comparisons.map(({ encoded }) => encoded),
-      success: this.#then.map((operation) => operation.encode(defaultTtlMs)),
-      failure: this.#else.map((operation) => operation.encode(defaultTtlMs)),
+      success: this.#then.map((operation) => operation.encode(defaultTtlMs, level)),
+      failure: this.#else.map((operation) => operation.encode(defaultTtlMs, level)),
     };
   }
 
@@ -106,7 +106,7 @@ function checkNoPromises(operations: readonly unknown[]): void {
 
 /** Sends an encoded transaction for the session in the options. */
 export type Commit = (
-  encode: (defaultTtlMs: number) => TxnCommand,
+  encode: (defaultTtlMs: number, level: number) => TxnCommand,
   needsSession: boolean,
   options: WriteOptions,
 ) => Promise<TxnBranchResult & { readonly revision: number }>;
@@ -139,8 +139,8 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
   async commit(options: WriteOptions = {}): Promise<TransactionOutcome<Then, Else>> {
     knownOptions('write', options);
     const builder = this.#branches;
-    const encode = (defaultTtlMs: number): TxnCommand => {
-      const command = builder.encode(defaultTtlMs);
+    const encode = (defaultTtlMs: number, level: number): TxnCommand => {
+      const command = builder.encode(defaultTtlMs, level);
       if (isTooDeep(command)) throw tooDeep();
       return command;
     };

@@ -1,6 +1,13 @@
 /** `Registry.update`: a loop of swaps, with one queue for each key. */
-import { HoldfastError, jitteredBackoffMs, KIB, supports, type Backoff } from '../../base/index.ts';
-import type { ByteString, KeyTtl } from '../../registry/schema/index.ts';
+import {
+  HoldfastError,
+  jitteredBackoffMs,
+  KIB,
+  supports,
+  Turns,
+  type Backoff,
+} from '../../base/index.ts';
+import type { KeyTtl } from '../../registry/schema/index.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
 import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
 import type { Comparison } from '../api/transactions.ts';
@@ -48,8 +55,7 @@ interface Update {
 export class Updates {
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
-  /** For each key with updates, resolves when all that were called so far have ended. */
-  readonly #queues = new Map<ByteString, Promise<void>>();
+  readonly #turns = new Turns();
   readonly #closed = sharedController();
 
   constructor(calls: RegistryCalls, commit: Commit) {
@@ -73,7 +79,11 @@ export class Updates {
     };
     this.#limit(update, `the update of '${textOf(name)}'`);
     try {
-      return await this.#enqueue(name, update);
+      return await this.#turns.run(
+        name,
+        () => this.#run(update),
+        (turn) => update.end.race(turn),
+      );
     } finally {
       update.end.dispose();
     }
@@ -82,19 +92,6 @@ export class Updates {
   /** Ends the updates that wait. */
   close(): void {
     this.#closed.abort();
-  }
-
-  #enqueue(name: ByteString, update: Update): Promise<Found> {
-    const earlier = this.#queues.get(name) ?? Promise.resolve();
-    const result = update.end.race(earlier).then(() => this.#run(update));
-    // An update may end before the earlier ones. The queue keeps none of their results.
-    const ended: Promise<void> = Promise.allSettled([earlier, result])
-      .then(() => undefined)
-      .finally(() => {
-        if (this.#queues.get(name) === ended) this.#queues.delete(name);
-      });
-    this.#queues.set(name, ended);
-    return result;
   }
 
   #limit(update: Update, what: string): void {

@@ -5,7 +5,7 @@
 import { supports, unreachable } from '../../base/index.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { RegistryCommand, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
-import { SESSIONS_SHARE } from '../memory-budget.ts';
+import { SESSIONS_SHARE, TTLS_SHARE } from '../memory-budget.ts';
 import type { RegistryState } from '../state.ts';
 
 /** The memory overhead of one new record, including the result that is cached for a retry. */
@@ -28,7 +28,8 @@ export function checkMemoryGrowth(
   command: RegistryCommand,
 ): RegistryError | undefined {
   const growth = growthOf(state, command);
-  if (growth === 0 || growth <= state.budget.freeBytes(shareFor(command))) return undefined;
+  if (growth === 0 || growth <= state.budget.freeBytes()) return undefined;
+  if (growth <= state.budget.freeBytes(shareFor(state, command))) return undefined;
   const { heapBytes, totalBytes } = state.budget.limit!;
   if (fitsReserve(state, command, Math.min(heapBytes, totalBytes))) return undefined;
   return state.budget.rejection('more');
@@ -63,8 +64,18 @@ function proclaims({ store }: RegistryState, { success, failure }: TxnCommand): 
 }
 
 /** The share of the memory limit up to which the command may let the state grow. */
-export function shareFor({ type }: RegistryCommand): number {
-  return type === 'openSession' || type === 'openLease' ? SESSIONS_SHARE : 1;
+export function shareFor(state: RegistryState, command: RegistryCommand): number {
+  if (command.type === 'openSession' || command.type === 'openLease') return SESSIONS_SHARE;
+  const mayUseReserve = command.type === 'txn' && supports(state.level, 'ttlReserve');
+  return mayUseReserve && !addsData(command) ? TTLS_SHARE : 1;
+}
+
+/** Whether an operation may store more than a TTL. The growth of machines is checked apart. */
+function addsData(op: TxnOp): boolean {
+  if (op.type === 'txn') return op.success.some(addsData) || op.failure.some(addsData);
+  // A client that does not know the level yet sends `expire` as a put that keeps both.
+  if (op.type === 'leasePut') return op.value !== undefined || op.lease !== undefined;
+  return op.type === 'put' || op.type === 'increment';
 }
 
 /** The estimated growth in bytes; 0 for a command that is allowed in a full state. */

@@ -7,6 +7,7 @@ import { UNLIMITED } from '../queries/scan.ts';
 import type { OpenMachines } from './machines.ts';
 import { type LengthChange, checkQuota } from './quotas.ts';
 import { checkRepeats, checkTxn, isOfOneKey } from './txn-check.ts';
+import { withTtl, type WriteStep } from './txn-keys.ts';
 import { type Plan, Planner, type Step } from './txn-plan.ts';
 import type { Progress, Steps } from '../steps.ts';
 import type {
@@ -44,7 +45,7 @@ function* planAndRun(context: ExecutionContext, command: TxnCommand): Steps<Regi
     return rejection;
   }
   const allowance = context.state.limits.maxTxnReadBytes - planner.readBytes;
-  const branch = yield* new Transaction(context, allowance, machines).run(plan);
+  const branch = yield* new Transaction(context, allowance, planner).run(plan);
   machines?.keep();
   return { type: 'txn', revision: context.state.commit(), ...branch };
 }
@@ -80,11 +81,13 @@ class Transaction {
   /** The bytes that the transaction's remaining range reads may still return. */
   #bytesLeft: number;
   readonly #machines: OpenMachines | undefined;
+  readonly #finalTtls: Planner['finalTtls'];
 
-  constructor(context: ExecutionContext, allowance: number, machines: OpenMachines | undefined) {
+  constructor(context: ExecutionContext, allowance: number, { machines, finalTtls }: Planner) {
     this.#context = context;
     this.#bytesLeft = allowance;
     this.#machines = machines;
+    this.#finalTtls = finalTtls;
   }
 
   *run({ succeeded, steps }: Plan): Steps<TxnBranchResult> {
@@ -92,6 +95,7 @@ class Transaction {
     for (const step of steps) {
       if (step.type === 'plan') results.push({ type: 'txn', ...(yield* this.run(step)) });
       else if (step.type === 'range') results.push(yield* this.#range(step));
+      else if ('ttlMs' in step) results.push(this.#write(step));
       else if (step.type !== 'deleteEntries') results.push(this.#execute(step));
       else results.push(yield* this.#deleteAll(step.entries));
     }
@@ -110,8 +114,11 @@ class Transaction {
     return { type: 'deleteRange', deleted };
   }
 
-  #execute(step: Exclude<Step, Plan | { type: 'deleteEntries' | 'range' }>): TxnOpResult {
+  /** A revision has one version of a key, so the first write gets the TTL of a later `expire`. */
+  #write(planned: WriteStep): TxnOpResult {
     const { store } = this.#context.state;
+    const finalTtlMs = this.#finalTtls?.get(planned.key);
+    const step = finalTtlMs === undefined ? planned : withTtl(planned, finalTtlMs);
     switch (step.type) {
       case 'put':
         return { type: 'put', view: this.#viewOf(putKey(this.#context, step)) };
@@ -125,17 +132,27 @@ class Transaction {
       }
       case 'expire': {
         const record = store.find(step.key)?.live;
-        if (record !== undefined) setExpiry(this.#context, record, expiryAfter(store, step));
-        return { type: 'count', count: record === undefined ? 0 : 1 };
+        if (record === undefined) return { type: 'count', count: 0 };
+        const isWritten = record.modRevision > store.revision;
+        if (!isWritten) setExpiry(this.#context, record, expiryAfter(store, step));
+        return { type: 'count', count: 1 };
       }
       case 'increment': {
         const { key, sum } = step;
         const before = store.find(key)?.live;
         const session = before?.session ?? NO_SESSION;
         const { node } = this.#context;
-        const draft = { key, stored: `${sum}`, session, expiresAt: before?.expiresAt, node };
+        const expiresAt = before && step.keepTtl ? before.expiresAt : expiryAfter(store, step);
+        const draft = { key, stored: `${sum}`, session, expiresAt, node };
         return { type: 'put', view: this.#viewOf(store.put(draft)) };
       }
+      default:
+        return unreachable(step);
+    }
+  }
+
+  #execute(step: Extract<Step, { type: 'delete' | 'get' | 'machine' }>): TxnOpResult {
+    switch (step.type) {
       case 'delete':
         return { type: 'delete', view: this.#delete(step.key) };
       case 'get':

@@ -66,7 +66,11 @@ function checkOp(context: ExecutionContext, op: TxnOp): RegistryError | undefine
     case 'expire':
       return checkKey(op.key, context.state) ?? checkTtl(op.ttlMs, context.state.limits);
     case 'increment':
-      return checkKey(op.key, context.state) ?? checkStep(op.by);
+      return (
+        checkKey(op.key, context.state) ??
+        checkStep(op.by) ??
+        checkTtl(op.ttlMs ?? 0, context.state.limits)
+      );
     case 'delete':
       return checkKey(op.key, context.state);
     case 'get':
@@ -102,7 +106,8 @@ function checkStep(by: number): RegistryError | undefined {
 
 /** The keys that a branch may change, whichever branches of its nested transactions run. */
 interface Changes {
-  readonly puts: Set<ByteString>;
+  /** `ttl` if only `expire` changes the key. That may follow a write, and becomes part of it. */
+  readonly puts: Map<ByteString, 'value' | 'ttl'>;
   readonly deletes: Set<ByteString>;
   readonly ranges: KeyRange[];
 }
@@ -138,7 +143,7 @@ function* changesOf(txn: TxnCommand): Steps<Changes | ByteString> {
 }
 
 function* changesOfBranch(ops: readonly TxnOp[]): Steps<Changes | ByteString> {
-  const all: Changes = { puts: new Set(), deletes: new Set(), ranges: [] };
+  const all: Changes = { puts: new Map(), deletes: new Set(), ranges: [] };
   for (const op of ops) {
     const twice = op.type === 'txn' ? yield* addNested(all, op) : addOp(all, op);
     if (twice !== undefined) return twice;
@@ -149,23 +154,26 @@ function* changesOfBranch(ops: readonly TxnOp[]): Steps<Changes | ByteString> {
 
 /**
  * Adds the operation's changes to `all`. Returns a key that an earlier operation also changes,
- * unless both delete it.
+ * unless both delete it, or this one sets the TTL of the other's write.
  */
 function addOp(all: Changes, op: Exclude<TxnOp, TxnCommand>): ByteString | undefined {
   switch (op.type) {
     case 'put':
     case 'leasePut':
-    case 'expire':
     case 'increment':
       if (all.puts.has(op.key) || deletesKey(all, op.key)) return op.key;
-      all.puts.add(op.key);
+      all.puts.set(op.key, 'value');
+      return undefined;
+    case 'expire':
+      if (deletesKey(all, op.key)) return op.key;
+      if (!all.puts.has(op.key)) all.puts.set(op.key, 'ttl');
       return undefined;
     case 'delete':
       if (all.puts.has(op.key)) return op.key;
       all.deletes.add(op.key);
       return undefined;
     case 'deleteRange':
-      for (const key of all.puts) if (covers(op, key)) return key;
+      for (const key of all.puts.keys()) if (covers(op, key)) return key;
       all.ranges.push(op);
       return undefined;
     case 'get':
@@ -186,21 +194,21 @@ function* addNested(all: Changes, txn: TxnCommand): Steps<ByteString | undefined
 }
 
 function addTo(all: Changes, more: Changes): void {
-  for (const key of more.puts) all.puts.add(key);
+  for (const [key, part] of more.puts) if (all.puts.get(key) !== 'value') all.puts.set(key, part);
   for (const key of more.deletes) all.deletes.add(key);
   for (const range of more.ranges) all.ranges.push(range);
 }
 
 /**
  * Returns a key that one side puts and the other puts or deletes. A key that both delete is
- * allowed.
+ * allowed, and so is one of which `other`, the later side, only sets the TTL.
  */
 function* repeated(one: Changes, other: Changes): Steps<ByteString | undefined> {
-  for (const key of other.puts) {
-    if (one.puts.has(key) || deletesKey(one, key)) return key;
+  for (const [key, part] of other.puts) {
+    if ((part === 'value' && one.puts.has(key)) || deletesKey(one, key)) return key;
     if (one.ranges.length > 0) yield;
   }
-  for (const key of one.puts) {
+  for (const key of one.puts.keys()) {
     if (deletesKey(other, key)) return key;
     if (other.ranges.length > 0) yield;
   }

@@ -1,7 +1,7 @@
 /** The keys that machines read and change in a transaction, beside its other operations. */
 import { NO_SESSION, type ByteString, type KeyRecord, type SessionId } from '../schema/basics.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
-import type { LeasePut } from '../schema/put-types.ts';
+import type { KeyTtl, LeasePut } from '../schema/put-types.ts';
 import type { KeyRange, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { byteStringToBytes } from '../../base/index.ts';
 import { MachineKeyChanges } from './machine-keys.ts';
@@ -12,9 +12,17 @@ export type KeyStep =
   | Exclude<TxnOp, TxnCommand | { type: 'increment' | 'leasePut' | 'machine' }>
   /** A put whose lease id has been resolved to a session. */
   | (Omit<LeasePut, 'lease' | 'isSession'> & { readonly session: SessionId })
-  | { readonly type: 'increment'; readonly key: ByteString; readonly sum: number };
+  | (KeyTtl & { readonly type: 'increment'; readonly key: ByteString; readonly sum: number });
 
 type KeyChangeStep = Exclude<KeyStep, { type: 'get' | 'range' | 'deleteRange' }>;
+
+/** A step that writes a new version of its key. */
+export type WriteStep = Extract<KeyStep, KeyTtl>;
+
+/** Returns a write with the TTL that a later `expire` gives its key. */
+export function withTtl({ keepTtl: _, ...write }: WriteStep & KeyTtl, ttlMs: number): WriteStep {
+  return { ...write, ttlMs };
+}
 
 /**
  * The keys as machines see them within a transaction: including the preceding operations, which are
@@ -41,8 +49,14 @@ export class TxnKeys extends MachineKeyChanges {
       }
     }
     if (step.type === 'deleteRange') this.#deleted.push(step);
-    else if (!isRead) this.#changes.set(step.key, step);
+    else if (!isRead) this.#changes.set(step.key, this.#combined(step));
     return undefined;
+  }
+
+  #combined(step: KeyChangeStep): KeyChangeStep {
+    const earlier = this.#changes.get(step.key);
+    const followsWrite = earlier !== undefined && earlier.type !== 'delete';
+    return followsWrite && step.type === 'expire' ? withTtl(earlier, step.ttlMs) : step;
   }
 
   protected override recordBefore(key: ByteString): KeyRecord | undefined {
@@ -63,9 +77,9 @@ export class TxnKeys extends MachineKeyChanges {
       const { value, session } = before;
       return this.follower({ key, value, session, expiresAt: this.endOf(step) }, before);
     }
-    const { session = NO_SESSION, expiresAt } = before ?? {};
+    const session = before?.session ?? NO_SESSION;
     return this.follower(
-      { key, value: byteStringToBytes(`${step.sum}`), session, expiresAt },
+      { key, value: byteStringToBytes(`${step.sum}`), session, expiresAt: this.endOf(step) },
       before,
     );
   }

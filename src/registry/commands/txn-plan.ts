@@ -90,6 +90,8 @@ export class Planner {
   /** The bytes of the range results that `#readAhead` has read during planning. */
   #rangeBytes = 0;
   readonly #putBytes = new Map<ByteString, number>();
+  /** The TTL of the last `expire` of each key; undefined if the plan has none. */
+  finalTtls: Map<ByteString, number> | undefined;
   rejection: RegistryError | undefined;
   readonly #keys: TxnKeys | undefined;
   /**
@@ -157,7 +159,13 @@ export class Planner {
     switch (op.type) {
       case 'increment':
         this.#checkLock(op.key);
-        return { type: 'increment', key: op.key, sum: this.#sum(op) };
+        return {
+          type: 'increment',
+          key: op.key,
+          sum: this.#sum(op),
+          ttlMs: op.ttlMs ?? 0,
+          keepTtl: true,
+        };
       case 'put':
         this.#checkLock(op.key);
         this.#putBytes.set(op.key, op.value.length);
@@ -165,8 +173,12 @@ export class Planner {
       case 'leasePut':
         this.#checkLock(op.key);
         return this.#ownedPut(op);
-      // Counting `expire` as a read bounds the values that a transaction copies.
       case 'expire':
+        this.#checkLock(op.key);
+        // Counting it as a read bounds the values that a transaction copies.
+        if (!this.#putBytes.has(op.key)) this.#willRead(op.key);
+        (this.finalTtls ??= new Map()).set(op.key, op.ttlMs);
+        return op;
       case 'delete':
         this.#checkLock(op.key);
         this.#willRead(op.key);

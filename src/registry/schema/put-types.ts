@@ -32,7 +32,22 @@ export interface LeasePut extends KeyTtl {
   readonly isSession: boolean;
 }
 
-/** Sets the TTL of a key if it exists, and keeps its value and session. Needs level 7. */
+/**
+ * Adds to an integer that is stored as decimal text; an absent key counts as 0. The key keeps its
+ * TTL and session. Any other value, or a sum beyond 2^53 - 1, fails the transaction.
+ */
+export interface Increment {
+  readonly type: 'increment';
+  readonly key: ByteString;
+  readonly by: number;
+  /** The TTL of the key if it is new. Needs level 7. */
+  readonly ttlMs?: number;
+}
+
+/**
+ * Sets the TTL of a key if it exists, and keeps its value and session. After a write of the key in
+ * the same transaction, it sets the TTL of that write instead. Needs level 7.
+ */
 export interface Expire extends Pick<KeyTtl, 'ttlMs'> {
   readonly type: 'expire';
   readonly key: ByteString;

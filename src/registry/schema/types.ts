@@ -15,7 +15,7 @@ import type {
 } from './machine-types.ts';
 import type { MapCommand, MapResult } from './map-types.ts';
 import type { Opening, SessionRequest } from './opening-types.ts';
-import type { Expire, LeasePut, PutRequest } from './put-types.ts';
+import type { Expire, Increment, LeasePut, PutRequest } from './put-types.ts';
 import type { RightsCommand, RightsResult } from './rights-types.ts';
 import type { TableCommand, TableResult } from './table-types.ts';
 import type { TreeCommand, TreeResult } from './tree-types.ts';
@@ -235,11 +235,7 @@ export type TxnOp =
   | ({ readonly type: 'put' } & PutRequest)
   | LeasePut
   | Expire
-  /**
-   * Adds to an integer that is stored as decimal text; an absent key counts as 0. The key keeps its
-   * TTL and session. Any other value, or a sum beyond 2^53 - 1, fails the transaction.
-   */
-  | { readonly type: 'increment'; readonly key: ByteString; readonly by: number }
+  | Increment
   | { readonly type: 'delete'; readonly key: ByteString }
   /** Deletes a range, except for reserved keys and lock queue entries. */
   | ({ readonly type: 'deleteRange' } & KeyRange)

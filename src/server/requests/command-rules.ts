@@ -1,5 +1,5 @@
 /** Decides which commands a node accepts from its clients. */
-import { HoldfastError, MIB, supports } from '../../base/index.ts';
+import { HoldfastError, MIB, supports, needsLevel } from '../../base/index.ts';
 import {
   defaultLimits,
   levelForCommand,
@@ -90,7 +90,8 @@ export function checkForLog(
     return needsCertificates();
   }
   const needed = levelForCommand(bytes);
-  if (needed > registry.level && needed > reachable) return tooEarly(needed, registry.level);
+  if (needed > registry.level && needed > reachable)
+    return new HoldfastError('invalid-command', needsLevel(needed, registry.level));
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
   return rejection === undefined
     ? stateMachine.leaderSide.reject(bytes, false)
@@ -102,10 +103,4 @@ function needsCertificates(): HoldfastError {
     'without certificates, anyone who reaches a replica can join the cluster and read all data';
   const remedy = 'first deploy the replicas with a secret, or with tls.cert, tls.key and tls.ca';
   return new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
-}
-
-function tooEarly(needed: number, level: number): HoldfastError {
-  const remedy = '`holdfast level` shows what it waits for, usually an upgrade of a member';
-  const message = `this needs cluster level ${needed}, but it is at ${level}; ${remedy}`;
-  return new HoldfastError('invalid-command', message);
 }

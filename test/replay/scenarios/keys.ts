@@ -179,6 +179,8 @@ function changedTtls(log: Recorder): void {
     log.send(txn([put(key, 'again', { keepTtl: true })]));
   }
   log.send(txn([put('twice'), { type: 'expire', key: 'twice', ttlMs: 5 }]));
+  log.send(txn([{ type: 'expire', key: 'twice', ttlMs: 5 }, put('twice')]));
+  for (const ttlMs of [-1, 20, 90]) log.send(txn([{ type: 'increment', key: 'n', by: 1, ttlMs }]));
   log.time += 50;
   log.send(txn([{ type: 'expire', key: 'ttl', ttlMs: 5 }]));
 }

@@ -44,7 +44,8 @@ const OpTag = {
   leasePut: 8,
   machine: 9,
   expire: 10,
-} as const satisfies Record<TxnOp['type'], number>;
+  incrementWithTtl: 11,
+} as const satisfies Record<TxnOp['type'] | 'incrementWithTtl', number>;
 
 /** A target's number in the log is its index here: add new ones at the end. */
 const TARGETS: readonly TxnCompare['target'][] = [
@@ -102,6 +103,7 @@ function levelOfOps(ops: readonly TxnOp[]): number {
 function levelOfOp(op: TxnOp): number {
   if (op.type === 'machine') return levelFor('hostedMachines');
   if (op.type === 'expire') return levelFor('expire');
+  if (op.type === 'increment' && op.ttlMs !== undefined) return levelFor('incrementTtl');
   if ('keepTtl' in op) return levelFor('keepTtl');
   if (op.type === 'leasePut') return levelFor('leases');
   return op.type === 'txn' ? levelOfTxn(op) : FIRST_LEVEL;
@@ -160,6 +162,10 @@ function writeKeyRange(writer: ByteWriter, { start, end }: KeyRange): void {
 }
 
 function writeOp(writer: ByteWriter, op: TxnOp): void {
+  if (op.type === 'increment' && op.ttlMs !== undefined) {
+    writer.u8(OpTag.incrementWithTtl).byteString(op.key).f64(op.by).f64(op.ttlMs);
+    return;
+  }
   writer.u8(OpTag[op.type]);
   switch (op.type) {
     case 'put':
@@ -273,6 +279,9 @@ function readOp(reader: ByteReader, level: number, depth: number): TxnOp {
   if (tag === OpTag.leasePut && supports(level, 'leases')) return readLeasePut(reader, level);
   if (tag === OpTag.expire && supports(level, 'expire')) {
     return { type: 'expire', key: reader.byteString(), ttlMs: reader.f64() };
+  }
+  if (tag === OpTag.incrementWithTtl && supports(level, 'incrementTtl')) {
+    return { type: 'increment', key: reader.byteString(), by: reader.f64(), ttlMs: reader.f64() };
   }
   switch (tag) {
     case OpTag.put:
