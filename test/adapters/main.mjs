@@ -29,7 +29,7 @@ const { values } = parseArgs({
 /** The first callers of a flood ask for sessions of 16 KB, and the others for small ones. */
 const LARGE_CALLERS = 2_500;
 const FLOOD_CALLERS = Number(values.callers ?? (values.quick ? LARGE_CALLERS : 1_000_000));
-const REPORT_EVERY = 10_000;
+const REPORT_EVERY = 2_500;
 const FLOOD_IN_FLIGHT = 100;
 const KEYS_PER_VISIT = 16;
 const DEFAULT_MAX_KEYS = 10_000;

@@ -151,8 +151,8 @@ export class SessionLeases {
     // A retried `openSession` returns the same session again, which already has its lease.
     if (!this.#leading || this.#leases.has(session)) return;
     if (this.#queue.size > 2 * this.#state().store.sessions.size + STALE_LEASES) this.#dropClosed();
-    const frozenMs = this.#freeze && time < this.#freeze.until ? this.#freeze.ms : 0;
-    const deadline = time + ttlMs + frozenMs;
+    if (this.#freeze !== undefined && time < this.#freeze.until) time += this.#freeze.ms;
+    const deadline = time + ttlMs;
     const lease: Lease = { session, ttlMs, deadline, queuedAt: deadline, expiring: false };
     this.#leases.set(session, lease);
     this.#queue.push(lease);
