@@ -20,7 +20,8 @@ type KeyChangeStep = Exclude<KeyStep, { type: 'get' | 'range' | 'deleteRange' }>
 export type WriteStep = Extract<KeyStep, KeyTtl>;
 
 /** Returns a write with the TTL that a later `expire` gives its key. */
-export function withTtl({ keepTtl: _, ...write }: WriteStep & KeyTtl, ttlMs: number): WriteStep {
+export function withTtl(step: WriteStep & KeyTtl, ttlMs: number): WriteStep {
+  const { keepTtl: _keepTtl, ...write } = step;
   return { ...write, ttlMs };
 }
 
