@@ -181,7 +181,7 @@ export class ClusterLevel {
 
   #firstTarget(newest: MembershipTarget): MembershipTarget {
     const level = this.#service?.stateLevel() ?? FIRST_LEVEL;
-    return this.hasFormerData && mayStayAt(level) ? { ...newest, level } : newest;
+    return mayStayAt(level) ? { ...newest, level } : newest;
   }
 
   get #unusedLevelMs(): number {
