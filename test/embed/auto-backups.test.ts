@@ -197,7 +197,7 @@ describe('mishaps', { concurrency: 3 }, () => {
       name: 'added',
       state: () => ({ count: 0 }),
       apply: (state, by: number) => (state.count += by),
-      query: (state, _: null) => state.count,
+      query: (state, _request: null) => state.count,
     });
     const former = await replica(discover);
     await former.registry.put('a', '');

@@ -21,6 +21,7 @@ const xml =
     response.writeHead(status).end(`<${root}>${content}</${root}>`);
 const failure = (status: number, code: string) => xml('Error', `<Code>${code}</Code>`, status);
 const ok: Reply = (response) => response.setHeader('etag', '"1"').end();
+const bare501: Reply = (response) => response.writeHead(501).end();
 const begun = xml('InitiateMultipartUploadResult', '<UploadId>u</UploadId>');
 
 function page(keys: string[], next?: string): Reply {
@@ -78,8 +79,7 @@ test('[AUTO-11] throttling is an ordinary error, and never means that a file exi
 });
 
 test('[AUTO-11] a provider that rejects conditional writes fails at once', async (t) => {
-  const bare: Reply = (response) => response.writeHead(501).end();
-  for (const reply of [failure(501, 'NotImplemented'), failure(400, 'NotImplemented'), bare]) {
+  for (const reply of [failure(501, 'NotImplemented'), failure(400, 'NotImplemented'), bare501]) {
     const { storage, requests } = await mock(t, reply);
     await assert.rejects(storage.create('a', Buffer.from('a'), signal), {
       code: 'invalid-argument',

@@ -50,6 +50,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const backups = await openBackups(setup, resolved, environment, isDevelopment);
   let running: StoreNode | undefined;
   const start = startOf(local, backups, environment, () => void running?.stop());
+  const offlineRenewals = () => notedRenewals(path);
   const host: SharedStoreHost = {
     ...service,
     path,
@@ -68,7 +69,6 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
       await start.prepare(store, downtime.ms, signal);
       lock.endDowntime();
       const localStage = signOfProduction(process.env) === undefined ? 'development' : 'production';
-      const offlineRenewals = () => notedRenewals(path);
       const hooks = { downtime, offlineRenewals, environment, localStage } as const;
       const { node, server } = await startWithParts(
         { ...setup, store, signal, isBackground: true },

@@ -111,26 +111,21 @@ export interface InstanceOptions {
  */
 export function assembleInstance(setup: InstanceOptions): ServerInstance {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
-  const { id, clusterName, address, settings, limits } = resolved;
+  const { id, clusterName, address, settings } = resolved;
   const { registry, activity } = registryOf(setup);
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(setup);
   const sharers = hooks.localStage && new StoreSharers();
-  const onClient: TcpTransportOptions['onClient'] = (connection) => {
-    sharers?.connected(connection);
-    return service.serveClient(connection);
-  };
-  const transport = transportOf(setup, { ...secured, connections, onClient });
-  const stage = stageOf(hooks);
-  const { levelDelayMs } = options.settings ?? {};
+  const port = { ...secured, connections };
+  const transport = transportOf(setup, port, (): RegistryService => service, sharers);
   const nodeOptions: NodeOptions = {
     id,
     clusterName,
     address,
     peers,
     joins,
-    service: stage && serviceUpgrades(registry, { stage, levelDelayMs, sharers }),
+    service: upgradesOf(setup, registry, sharers),
     downtime: (hooks.replica ?? hooks.downtime) && datedState(registry),
     store: options.store,
     transport,
@@ -155,8 +150,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
       fatal(error);
     },
   };
-  const activeLimits = (): RegistryLimits => registry.view.limits;
-  const notice = new LimitsNotice({ activeLimits, configured: limits, settings, environment });
+  const notice = noticeOf(setup, registry);
   const isLeader = (): boolean => registry.leaderSide.isLeading;
   const unhandled = new UnhandledEffects({ registry: registry.view, environment, isLeader });
   const node = createNode(nodeOptions);
@@ -186,6 +180,25 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   return { node, service, registry, stopBackgroundTasks, whyCannotRejoin };
 }
 
+function noticeOf(
+  { resolved, environment }: InstanceOptions,
+  registry: RegistryStateMachine,
+): LimitsNotice {
+  const { limits: configured, settings } = resolved;
+  const activeLimits = (): RegistryLimits => registry.view.limits;
+  return new LimitsNotice({ activeLimits, configured, settings, environment });
+}
+
+function upgradesOf(
+  { options, hooks }: InstanceOptions,
+  registry: RegistryStateMachine,
+  sharers: StoreSharers | undefined,
+): NodeOptions['service'] {
+  const stage = stageOf(hooks);
+  const { levelDelayMs } = options.settings ?? {};
+  return stage && serviceUpgrades(registry, { stage, levelDelayMs, sharers });
+}
+
 function stageOf({ replica, localStage }: ServerHooks): ServiceStage | undefined {
   return replica === undefined ? localStage : 'production';
 }
@@ -205,7 +218,9 @@ function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): Co
 
 function transportOf(
   { resolved, environment, hooks }: InstanceOptions,
-  port: Pick<TcpTransportOptions, 'tls' | 'connections' | 'onClient'>,
+  port: Pick<TcpTransportOptions, 'tls' | 'connections'>,
+  service: () => RegistryService,
+  sharers: StoreSharers | undefined,
 ): TcpTransport {
   return new TcpTransport({
     ...resolved.listen,
@@ -213,6 +228,10 @@ function transportOf(
     routes: resolved.routes,
     limits: tcpLimitsOf(resolved.settings),
     ...port,
+    onClient: (connection) => {
+      sharers?.connected(connection);
+      return service().serveClient(connection);
+    },
     onHttp: hooks.onHttp,
     acceptor: hooks.replica?.acceptor,
   });
