@@ -87,7 +87,7 @@ export const backupMutants: readonly Mutant[] = [
   {
     id: 'unlisted-rejected',
     breaks: 'a leader rejects a replica with the secret that DNS does not list',
-    foundBy: 'serves-again',
+    foundBy: 'deploy-ends',
     file: 'src/replica/leader-search.js',
     text: "hasSecret === true ? 'fixed' : 'yes'",
     replacement: "'yes'",

@@ -109,6 +109,9 @@ async function deployWithProbe(t, name, count, deadline) {
     await until('the probe', () => replicas.isReady() || Date.now() >= probedAt);
     if (replicas.isReady()) return replicas;
     await replicas.stop('SIGKILL');
+    const files = await s3Storage(`s3://bucket/${name}`).list(signal);
+    const marks = catalogOf(files).marks.length;
+    t.diagnostic(`the probe has ended a start, with ${marks} marks of silence so far`);
   }
   return assert.fail('no replica has become ready');
 }
@@ -132,24 +135,6 @@ async function startProxy(t) {
 
 const OFTEN = { HOLDFAST_BACKUP_INTERVAL: '1s' };
 const cases = new Map();
-
-cases.set('[AUTO-3] after kill -9 of all, starts of 20 s restore, and tokens grow', async (t) => {
-  const old = await deploy(t, 'killed', 3, OFTEN);
-  const registry = await old.registry();
-  await registry.put('a', 'saved');
-  await old.saved();
-  const { token } = await registry.acquire('lock');
-  await old.stop('SIGKILL');
-  const killedAt = Date.now();
-  const next = await deployWithProbe(t, 'killed', 3, killedAt + HEAL_MS);
-  await next.logs(/s old\. It is not final/);
-  const restored = await next.registry();
-  assert.equal(await valueIn(restored, 'a'), 'saved');
-  await restored.put('a', 'served');
-  t.diagnostic(`it serves ${Date.now() - killedAt} ms after the kill`);
-  assert.ok(Date.now() < killedAt + HEAL_MS);
-  assert.ok((await restored.acquire('other', { timeout: '60s' })).token > token);
-});
 
 cases.set('[AUTO-11] an upload that is cut half way leaves no backup', async (t) => {
   const proxy = await startProxy(t);
@@ -298,6 +283,25 @@ cases.set('[AUTO-12] a node in a Worker saves backups', () => run('test/backups/
 cases.set('[AUTO-11] 409, 503 and pages, from a mock', () =>
   run('dist/test/process/s3-storage.test.js'),
 );
+
+// It comes last, since the starts of other cases would take the CPU from its 20 s.
+cases.set('[AUTO-3] after kill -9 of all, starts of 20 s restore, and tokens grow', async (t) => {
+  const old = await deploy(t, 'killed', 3, OFTEN);
+  const registry = await old.registry();
+  await registry.put('a', 'saved');
+  await old.saved();
+  const { token } = await registry.acquire('lock');
+  await old.stop('SIGKILL');
+  const killedAt = Date.now();
+  const next = await deployWithProbe(t, 'killed', 3, killedAt + HEAL_MS);
+  await next.logs(/s old\. It is not final/);
+  const restored = await next.registry();
+  assert.equal(await valueIn(restored, 'a'), 'saved');
+  await restored.put('a', 'served');
+  t.diagnostic(`it serves ${Date.now() - killedAt} ms after the kill`);
+  assert.ok(Date.now() < killedAt + HEAL_MS);
+  assert.ok((await restored.acquire('other', { timeout: '60s' })).token > token);
+});
 
 await describe('backups in S3', { concurrency: 5 }, () => {
   for (const [name, body] of cases) void test(name, { timeout: 300_000 }, body);
