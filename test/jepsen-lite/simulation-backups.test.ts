@@ -11,7 +11,6 @@ const SITUATIONS = [
   'storageAway',
   'storageFaults',
   'ownerReturns',
-  'startLimited',
   'throttled',
   'yielded',
   'secretRejected',
@@ -32,6 +31,10 @@ test('[KIT-431] [AUTO-8] each story passes, and a seed repeats its run', async (
   const { situations } = JSON.parse(lines.at(-1)!);
   for (const name of SITUATIONS) assert.ok(name in situations, name);
   assert.equal(JSON.parse(lines[1]!).traceHash, (await passes(2)).traceHash);
+});
+
+test('[AUTO-4] killed replicas return although a probe ends each start', async () => {
+  assert.ok('startLimited' in (await passes(28)).situations);
 });
 
 const SEEDS = {

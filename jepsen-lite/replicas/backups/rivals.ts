@@ -133,8 +133,8 @@ async function blueYields(stage: BackupStage, pods: readonly Pod[]): Promise<voi
 export async function otherSecret(stage: BackupStage): Promise<Group> {
   const { blue, green } = stage;
   const { fleet, orchestrator } = green;
+  const count = (): number => fleet.situations['secretRejected'] ?? 0;
   const isRejected = async (): Promise<void> => {
-    const count = (): number => fleet.situations['secretRejected'] ?? 0;
     const before = count();
     await stage.must('own-secret', 'green fails', () => count() > before + 1, 60_000);
   };

@@ -42,7 +42,7 @@ export async function runBackups(options: ReplicaRunOptions): Promise<ReplicaRun
   return {
     seed,
     violation: site.violations.first,
-    situations: fleet.situations,
+    situations: { ...stage.green.fleet.situations, ...fleet.situations },
     nodes: scenario.size,
     faults: stage.storage.faults,
     operations: stage.witnesses.reduce((sum, { writes }) => sum + writes.length, 0),
