@@ -16,6 +16,7 @@ import { addsNothing, hasFinalWith, isBehind, isKept, isOutdated, recordOf } fro
 import type { BackupStorage } from './storage.ts';
 import { Tenure } from './tenure.ts';
 import { uploadYielded } from './upload.ts';
+import { Urgency } from './urgency.ts';
 
 const CHECK_MS = 500;
 const RETRY_MS = { last: 250, yielded: 2_000 };
@@ -28,6 +29,7 @@ export class AutoBackups implements ReplicaBackups {
   readonly #problems: Problems;
   readonly #gate: Gatekeeper;
   readonly #restorer: Restorer;
+  readonly #urgency: Urgency;
   readonly #closed = new AbortController();
   #source: BackupSource | undefined;
   /** Defined while the node leads, and is not about to stop. */
@@ -48,6 +50,7 @@ export class AutoBackups implements ReplicaBackups {
     this.#context = contextOf(storage, settings, environment, this.#problems, signal);
     this.#gate = new Gatekeeper(this.#context);
     this.#restorer = new Restorer(this.#context, this.#gate, newMachine);
+    this.#urgency = new Urgency(this.#context);
     // Wrong credentials are named now, and not when this process leads for the first time.
     void this.#context.attempt('access', signal, () => this.#gate.watch.look(signal));
     this.#keepFollowing().catch(() => undefined);
@@ -99,6 +102,11 @@ export class AutoBackups implements ReplicaBackups {
   admit(isAdmitted: boolean): void {
     if (isAdmitted && this.#seal === 'gated') this.#gate.spendClaim();
     if (this.#seal !== 'closing') this.#enter(isAdmitted ? 'open' : 'gated');
+  }
+
+  hurry(forMs: number): void {
+    this.#urgency.raise(forMs);
+    this.followRole();
   }
 
   seal(isSealed: boolean): void {
@@ -209,7 +217,7 @@ export class AutoBackups implements ReplicaBackups {
       this.admit(false);
       this.#gate.host?.dismissed(this.#verdictOf(outcome));
     };
-    tenure.run({ isAdmitted: () => this.isAdmitted, admit, dismiss }, ended.signal);
+    tenure.run({ isAdmitted: () => this.isAdmitted, admit, dismiss }, this.#urgency, ended.signal);
   }
 
   abandonClaim(): void {

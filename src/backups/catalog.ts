@@ -47,8 +47,9 @@ const HOUR_MS = 3_600_000;
 /** Kubernetes restarts a crashed container within five minutes. */
 const RECENT_MS = HOUR_MS / 4;
 export const KEEP_NEWEST = 10;
-/** The last backup is also kept of so many of the latest hours and days that have any. */
+/** The last backup is also kept of so many of the latest minutes, hours and days with any. */
 const KEEP_PERIODS = [
+  { periodMs: HOUR_MS / 60, count: 10 },
   { periodMs: HOUR_MS, count: 24 },
   { periodMs: 24 * HOUR_MS, count: 30 },
 ];

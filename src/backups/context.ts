@@ -18,7 +18,8 @@ export interface BackupSettings {
   readonly adopts?: string | undefined;
   /** Whether this is a service with the defaults for development. */
   readonly isDevelopment?: boolean;
-  readonly everyMs: number;
+  /** The option `backupInterval`. */
+  readonly everyMs?: number | undefined;
   /** See `maxBackupGrowthBytes`. */
   readonly maxGrowthBytes: number;
 }

@@ -33,7 +33,7 @@ export function revert(
 ): Promise<string | undefined> {
   return within([], async (signal) => {
     const problems = new Problems(environment, given.address, () => '');
-    const settings = { clusterName, host, everyMs: Infinity, maxGrowthBytes: Infinity };
+    const settings = { clusterName, host, maxGrowthBytes: Infinity };
     const base = contextOf(given, settings, environment, problems, signal);
     const first = await new Gatekeeper(base).watch.look(signal);
     // The storage stays with the service's secrets, which this process need not have.

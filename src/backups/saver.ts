@@ -1,14 +1,15 @@
 /** Saves a node's state when it has changed, and thins the older backups out. */
-import { HoldfastError, KIB, type BackupStatus } from '../base/index.ts';
+import { HoldfastError, type BackupStatus } from '../base/index.ts';
 import type { RaftNode } from '../node/index.ts';
 import { BackupDecoder } from '../protocol/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import type { LogPosition } from '../replica/index.ts';
 import { backupName, outdated, type BackupFile } from './catalog.ts';
 import { dateOf, sleep, type BackupContext } from './context.ts';
-import { HEARTBEAT_MS } from './heartbeat.ts';
+import { DEFAULT_EVERY_MS, isDue } from './schedule.ts';
 import { STALL_MS } from './timed-storage.ts';
 import { upload, uploadYielded, type WholeState } from './upload.ts';
+import type { Urgency } from './urgency.ts';
 
 /** A node with its state. Both are read at each use, since a reinstall replaces them. */
 export interface BackupSource {
@@ -24,9 +25,6 @@ export function logOf({ node }: BackupSource): LogPosition {
 
 const CHECK_MS = 1_000;
 const APPLY_POLL_MS = 10;
-/** Backups take at most this share of the time, and this much of the network on average. */
-const [MAX_SHARE, MAX_BYTES_PER_MS] = [1 / 20, KIB];
-const MAX_PAUSE_MS = 3_600_000;
 /** Thinning reads a backup, so it waits for this many files. */
 const THIN_FROM = 10;
 
@@ -38,6 +36,9 @@ export class Saver {
   readonly #epoch: () => number | undefined;
   #makesRoomAtMs = -Infinity;
   #savedRightsAt = 0;
+  #attempt: { begunAtMs: number; tookMs: number; wasUrgent: boolean } | undefined;
+  /** Infinity until there is a new backup. */
+  #thinsAtMs = Infinity;
   /** The date since which the state has changes that no backup has. */
   #unsavedSince: number | undefined;
 
@@ -64,35 +65,40 @@ export class Saver {
     this.#last = newest;
   }
 
-  async keepSaving(signal: AbortSignal): Promise<never> {
-    const { environment, everyMs, attempt } = this.#context;
-    for (let notBeforeMs = -Infinity, thinAtMs = Infinity; ;) {
-      if (environment.now() >= thinAtMs) {
-        const isThinned = await attempt('thin', signal, () =>
-          this.#thin(THIN_FROM, this.#epoch(), signal),
-        );
-        thinAtMs = isThinned ? Infinity : environment.now() + everyMs;
+  async keepSaving(urgency: Urgency, signal: AbortSignal): Promise<never> {
+    const { environment, everyMs = DEFAULT_EVERY_MS, attempt, report } = this.#context;
+    for (;;) {
+      if (environment.now() >= this.#thinsAtMs && !urgency.isUrgent) {
+        const thin = (): Promise<void> => this.#thin(THIN_FROM, this.#epoch(), signal, urgency);
+        const isThinned = await attempt('thin', signal, thin);
+        this.#thinsAtMs = isThinned ? Infinity : environment.now() + everyMs;
       }
-      await sleep(this.#context, Math.min(CHECK_MS, everyMs), signal);
-      const [last, epoch, now] = [this.#last, this.#epoch(), dateOf(this.#context)];
-      const isSaved = last?.index === this.#source.node.appliedIndex;
-      this.#unsavedSince = isSaved ? undefined : (this.#unsavedSince ?? now);
+      await urgency.pause(Math.min(CHECK_MS, everyMs), signal);
+      const [epoch, { isUrgent }] = [this.#epoch(), urgency];
+      const isSaved = this.#last?.index === this.#source.node.appliedIndex;
+      this.#unsavedSince = isSaved ? undefined : (this.#unsavedSince ?? dateOf(this.#context));
       // An upload whose response was lost is no longer a problem.
-      if (isSaved) await attempt('save', signal, () => Promise.resolve());
-      if (isSaved || epoch === undefined || environment.now() < notBeforeMs) continue;
-      const pauseMs = Math.max(everyMs, (last?.bytes ?? 0) / MAX_BYTES_PER_MS);
-      const isEarly = last?.epoch === epoch && now >= last.savedAt && now < last.savedAt + pauseMs;
-      // A restore must not let a removed user in again.
-      if (isEarly && this.#rightsAt === this.#savedRightsAt) continue;
+      if (isSaved) report('save', undefined);
+      if (isSaved || epoch === undefined || !this.#isDue(epoch, isUrgent)) continue;
       const begunAtMs = environment.now();
       const isDone = await attempt('save', signal, () => this.save(epoch, false, signal));
-      const shareMs = Math.min((environment.now() - begunAtMs) / MAX_SHARE, MAX_PAUSE_MS);
-      const bySizeMs = this.#source.registry.snapshotBytes / MAX_BYTES_PER_MS;
-      // A slow storage must not space out the backups of a small state.
-      const restMs = Math.min(shareMs, 4 * bySizeMs);
-      notBeforeMs = begunAtMs + Math.max(restMs, Math.min(everyMs, HEARTBEAT_MS));
-      if (isDone) thinAtMs = -Infinity;
+      this.#attempt = { begunAtMs, tookMs: environment.now() - begunAtMs, wasUrgent: isUrgent };
+      if (isDone) this.#thinsAtMs = -Infinity;
     }
+  }
+
+  #isDue(epoch: number, isUrgent: boolean): boolean {
+    const { environment, everyMs } = this.#context;
+    const last = this.#last?.epoch === epoch ? this.#last : undefined;
+    const attempt = this.#attempt;
+    return isDue({
+      everyMs,
+      stateBytes: this.#source.registry.snapshotBytes,
+      isUrgent,
+      haveUsersChanged: this.#rightsAt !== this.#savedRightsAt,
+      last: last && { bytes: last.bytes, ageMs: dateOf(this.#context) - last.savedAt },
+      attempt: attempt && { ...attempt, ageMs: environment.now() - attempt.begunAtMs },
+    });
   }
 
   save(epoch: number, isFinal: boolean, signal: AbortSignal): Promise<void> {
@@ -129,7 +135,7 @@ export class Saver {
   /** A write that the storage rejects may fit once the outdated files are gone. */
   #orMakeRoom<T>(writing: Promise<T>, epoch: number, signal: AbortSignal): Promise<T> {
     return writing.catch((error: unknown) => {
-      const { environment, everyMs } = this.#context;
+      const { environment, everyMs = DEFAULT_EVERY_MS } = this.#context;
       if (error instanceof HoldfastError || environment.now() < this.#makesRoomAtMs) throw error;
       this.#makesRoomAtMs = environment.now() + everyMs;
       this.#thin(1, epoch, signal).catch(() => undefined);
@@ -138,7 +144,12 @@ export class Saver {
   }
 
   /** Deletes only after it has read the newest backup whole, so that a good one always stays. */
-  async #thin(from: number, epoch: number | undefined, signal: AbortSignal): Promise<void> {
+  async #thin(
+    from: number,
+    epoch: number | undefined,
+    signal: AbortSignal,
+    urgency?: Urgency,
+  ): Promise<void> {
     const { storage } = this.#context;
     const catalog = await storage.catalog(signal);
     const names = outdated(catalog);
@@ -146,6 +157,8 @@ export class Saver {
     const decoder = new BackupDecoder(() => undefined);
     await storage.read(catalog.backups[0]!.name, (chunk) => decoder.push(chunk), signal, STALL_MS);
     decoder.finish();
-    for (const name of names) await storage.delete(name, signal);
+    for (const name of names) {
+      if (urgency?.isUrgent !== true) await storage.delete(name, signal);
+    }
   }
 }

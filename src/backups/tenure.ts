@@ -9,6 +9,7 @@ import { HEARTBEAT_MS } from './heartbeat.ts';
 import { outsiderError, TWO_CLUSTERS } from './messages.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
 import type { Look } from './standing.ts';
+import type { Urgency } from './urgency.ts';
 
 const POLL_MS = 10;
 const RETRY_MS = 250;
@@ -49,8 +50,8 @@ export class Tenure {
   }
 
   /** Works until the signal aborts. */
-  run(admission: Admission, signal: AbortSignal): void {
-    const loops = [this.#keepOwning(admission, signal), this.#saver.keepSaving(signal)];
+  run(admission: Admission, urgency: Urgency, signal: AbortSignal): void {
+    const loops = [this.#keepOwning(admission, signal), this.#saver.keepSaving(urgency, signal)];
     Promise.all(loops).catch(() => undefined);
   }
 

@@ -12,8 +12,8 @@ export interface AutoBackupOptions {
    */
   readonly backups?: string | BackupStorage | undefined;
   /**
-   * The time between two backups while the state changes; a minute by default. A large state is
-   * saved more rarely.
+   * The time between two backups while the state changes. By default it is 8 s up to a state of
+   * 4 MiB, and a minute beyond. A large state is saved more rarely.
    */
   readonly backupInterval?: Duration | undefined;
   /**
@@ -26,11 +26,11 @@ export interface AutoBackupOptions {
 const METHODS = ['list', 'read', 'write', 'create', 'delete'] as const;
 
 /**
- * Returns the interval in ms.
+ * Returns the interval in ms, if it is set.
  * @throws HoldfastError `invalid-argument`
  */
-export function checkBackupOptions(options: AutoBackupOptions): number {
-  const { backups, backupInterval = '1m', adopts } = options;
+export function checkBackupOptions(options: AutoBackupOptions): number | undefined {
+  const { backups, backupInterval, adopts } = options;
   if (adopts !== undefined && !(typeof adopts === 'string' && /^[\da-f]{16}$/.test(adopts))) {
     const rule = "adopts must be the 16 hex digits from the start's error, and not a secret";
     throw new HoldfastError('invalid-argument', rule);
@@ -39,7 +39,8 @@ export function checkBackupOptions(options: AutoBackupOptions): number {
     typeof backups === 'string'
       ? /^s3:\/\/[^/@]+(\/|$)/.test(backups) || !/^([a-z\d+]{2,}:|\s*$)/i.test(backups)
       : backups === undefined || METHODS.every((name) => typeof backups?.[name] === 'function');
-  if (isValid) return parseDuration(backupInterval, 'backupInterval');
+  if (isValid && backupInterval === undefined) return undefined;
+  if (isValid) return parseDuration(backupInterval!, 'backupInterval');
   const rule = `a directory, s3://bucket/prefix, or an object with ${METHODS.join(', ')}`;
   throw new HoldfastError('invalid-argument', `backups must be ${rule}`);
 }

@@ -56,6 +56,7 @@ export abstract class ClientNode implements HoldfastNode {
     this.stopper = new NodeStop(parts.stop, {
       now: () => environment.client.now(),
       program: { client: () => this.client, effects, leaderships },
+      hurryBackups: () => this.hurryBackups(),
       announceLeaving: (forMs) => this.announceLeaving(forMs),
       leave: async (plan) => {
         this.leave(plan);
@@ -74,6 +75,8 @@ export abstract class ClientNode implements HoldfastNode {
   protected abstract leave(plan: StopPlan): void;
   /** Asks the cluster to replace a replica, which keeps running until `leave`. */
   abstract announceLeaving(handOverMs: number): void;
+  /** See `StopSteps`. */
+  abstract hurryBackups(): void;
 
   get registry(): Registry {
     return this.client.registry;

@@ -17,6 +17,8 @@ export interface StopSteps {
   readonly now: () => number;
   /** Absent for a node without a registry. */
   readonly program?: ProgramWork;
+  /** Has changes saved at once from now on, since a kill may cut the drains short. */
+  readonly hurryBackups?: () => void;
   /** Asks the cluster to replace a replica, which keeps running until `leave`. */
   readonly announceLeaving?: (handOverMs: number) => void;
   /** Hands over or saves the state, and ends the node. Each `stop` calls it. */
@@ -54,7 +56,8 @@ export class NodeStop {
   /** Begins the steps that run while the service drains. The client works until `stop`. */
   prepare(plan: StopPlan): void {
     this.shorten(plan);
-    const { program } = this.#steps;
+    const { program, hurryBackups } = this.#steps;
+    hurryBackups?.();
     void program?.client()?.jobs.stop();
     if (program !== undefined && plan.handOverMs > 0) void this.#beginHandOver(program);
   }
@@ -76,6 +79,7 @@ export class NodeStop {
     const plan = this.shorten(stopPlan({ ...this.#settings, ...given }));
     // Await only if needed: after any `await`, the node would accept calls made right after `stop`.
     if (program !== undefined) {
+      if (jobsDrainMs !== undefined) this.#steps.hurryBackups?.();
       // Jobs drain beside the hand-over: one after the other, they would outlast the grace period.
       if (jobsDrainMs !== undefined && plan.handOverMs > 0) {
         await Promise.all([drained, this.#beginHandOver(program)]);

@@ -30,6 +30,8 @@ const AFTER_DRAIN_MS = DUE_MS + 1_000;
 const LOOK_MS = 1_000;
 /** After this long without a leader, it saves a backup of its own. */
 const RESCUE_MS = 3_000;
+/** Changes are saved at once until this long after the last offer of a leaving replica. */
+const HURRY_MS = 2_000;
 
 type Phase =
   | { readonly type: 'open' }
@@ -88,6 +90,7 @@ export class Closing {
   }
 
   noteOffer(offer: Offer): void {
+    if (offer.state !== 'up') this.#backups.hurry(HURRY_MS);
     this.#offers.set(offer.id, { offer, atMs: this.#environment.now() });
   }
 

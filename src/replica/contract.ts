@@ -114,6 +114,8 @@ export interface ReplicaBackups {
   newerThan(
     own: LogPosition | undefined,
   ): Promise<{ machine: Survivor['machine']; file: { readonly index: number } } | undefined>;
+  /** For this long, a leader saves each change at once. */
+  hurry(forMs: number): void;
   /** Makes this replica's node reject writes whenever it leads, or sends it back to the gate. */
   seal(isSealed: boolean): void;
   /** Saves the state of a sealed node. It retries until the signal aborts, and then rejects. */

@@ -151,7 +151,7 @@ const TABLE = {
     option: 'backupInterval',
     alsoReadBy: ['local', 'replica'],
     flag: '--backup-interval <duration>',
-    help: 'time between two backups while the state changes (default: "1m")',
+    help: 'time between two backups while the state changes (default: 8s to 1m, by its size)',
   },
   adopts: {
     rule: 'text',

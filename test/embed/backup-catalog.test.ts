@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { backupName, catalogOf, outdated } from '../../src/backups/catalog.ts';
 import { recordIn, recordText } from '../../src/backups/record.ts';
+import { isDue, type ScheduleView } from '../../src/backups/schedule.ts';
 
 const catalogWith = (names: string[]) => catalogOf(names.map((name) => ({ name, bytes: 1 })));
 
@@ -46,4 +47,27 @@ test('[AUTO-4] a record keeps its fields, and a damaged one names nobody', () =>
     '"secrets":["s"],"isDeployed":true}';
   assert.equal(recordText(recordIn(1, text)), text);
   assert.deepEqual(recordIn(1, '{"members":[7],"term":"x"}'), recordIn(1, text.slice(0, 30)));
+});
+
+/** Returns after how many seconds the next backup follows one that has taken `tookMs`. */
+function period(megabytes: number, tookMs: number, more: Partial<ScheduleView> = {}): number {
+  const bytes = megabytes * 1e6;
+  const view = { everyMs: undefined, isUrgent: false, haveUsersChanged: false, ...more };
+  for (let ageMs = 0; ; ageMs += 1_000) {
+    const attempt = { ageMs, tookMs, wasUrgent: view.isUrgent };
+    if (isDue({ stateBytes: bytes, last: { ageMs, bytes }, attempt, ...view }))
+      return ageMs / 1_000;
+  }
+}
+
+test('[AUTO-21] the period of backups follows the size of the state, and a stop', () => {
+  assert.deepEqual(
+    [period(1, 50), period(4, 900), period(5, 50), period(200, 14_000)],
+    [8, 8, 60, 280],
+  );
+  assert.equal(period(1, 50, { everyMs: 60_000 }), 60);
+  const isUrgent = true;
+  assert.deepEqual([period(1, 900, { isUrgent }), period(200, 14_000, { isUrgent })], [1, 42]);
+  const attempt = { ageMs: 0, tookMs: 14_000, wasUrgent: false };
+  assert.equal(period(200, 14_000, { isUrgent, attempt }), 0);
 });

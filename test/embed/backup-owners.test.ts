@@ -161,6 +161,33 @@ cases.set('[AUTO-5] a storage without conditional writes fails the first start',
   await assert.rejects(replica(await freeRange(), { backups }), /has no conditional writes/);
 });
 
-describe('owners of backups', { concurrency: 9 }, () => {
+cases.set(
+  '[AUTO-21] a stop saves before a job has drained, and again after a change',
+  async (t) => {
+    const ways = ['local', await freeRange()].map(async (discover, i) => {
+      const { service, saved } = services(t, `draining-${i}`);
+      const ofReplica = i === 1 && { ephemeral: true, handOver: '10m' };
+      const node = service('a', { discover, backupInterval: '1h', ...ofReplica });
+      const queue = node.jobs.queue('slow');
+      let finish: ((result: unknown) => void) | undefined;
+      queue.work(() => new Promise((resolve) => (finish = resolve)), { drain: '10m' });
+      await node.start();
+      await queue.add('');
+      await until('the job, and a backup', async () => finish && (await saved()).length > 0);
+      for (const key of ['before', 'during']) {
+        await node.registry.put(key, '');
+        const { appliedIndex } = node.status().node!;
+        void node.stop();
+        await until(key, async () => (await saved())[0]!.index >= appliedIndex);
+      }
+      assert.equal((await saved())[0]!.isFinal, false);
+      finish!(undefined);
+      await node.stopped;
+    });
+    await Promise.all(ways);
+  },
+);
+
+describe('owners of backups', { concurrency: 10 }, () => {
   for (const [name, body] of cases) test(name, { timeout: 180_000 }, body);
 });

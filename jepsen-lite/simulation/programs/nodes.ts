@@ -146,6 +146,10 @@ export class MemberReplica extends ClientNode {
     return this.#parts.node.raft.status();
   }
 
+  hurryBackups(): void {
+    // These nodes have none.
+  }
+
   announceLeaving(): void {
     if (this.status().role === 'leader') this.#parts.transfer();
   }

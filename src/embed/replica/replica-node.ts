@@ -223,6 +223,10 @@ class ReplicaNode extends ClientNode {
     renewCertificates(this.#listeners.tls, tls, { id, address, isReplica: true, isAlone });
   }
 
+  hurryBackups(): void {
+    this.#listeners.backups?.hurry(Infinity);
+  }
+
   announceLeaving(handOverMs: number): void {
     this.#process.replica.announceLeaving(handOverMs);
   }

@@ -29,6 +29,7 @@ export interface OpenBackend extends Route {
   /** Names this process in the list of workers, in place of its program and pid. */
   readonly nodeId?: string;
   readonly announceLeaving?: (handOverMs: number) => void;
+  readonly hurryBackups?: () => void;
   /** Hands the data over, and closes everything. */
   readonly leave: (plan: StopPlan) => Promise<void>;
 }

@@ -72,6 +72,7 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
         ...node.route,
         nodeId: node.id,
         failed: node.stopped,
+        hurryBackups: () => node.hurryBackups(),
         announceLeaving: (forMs) => node.announceLeaving(forMs),
         leave: (plan) => node.stopper.stop(plan.handOverMs),
       };

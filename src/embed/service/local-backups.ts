@@ -32,7 +32,12 @@ export async function openWithBackups(
     if (wasHolder) await saveAfterStop(backups, host).catch(onFailed);
     backups.close();
   };
-  return { ...opened, failed, leave: (plan) => leaving.run(() => leave(plan)) };
+  return {
+    ...opened,
+    failed,
+    hurryBackups: () => backups.hurry(Infinity),
+    leave: (plan) => leaving.run(() => leave(plan)),
+  };
 }
 
 /**

@@ -185,6 +185,7 @@ export class Service implements HoldfastService {
         effects: this.#machines,
         leaderships: this.#leaderships,
       },
+      hurryBackups: () => opened.hurryBackups?.(),
       announceLeaving: (forMs) => opened.announceLeaving?.(forMs),
       leave: (plan) => opened.leave(plan),
     });

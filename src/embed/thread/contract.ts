@@ -72,6 +72,7 @@ export interface NodeCalls {
    */
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   announceLeaving(handOverMs: number): void;
+  hurryBackups(): void;
   /** Stops the node within what the program's thread has left of the plan. */
   stop(plan: StopPlan): Promise<void>;
 }

@@ -136,6 +136,11 @@ export class NodeHost implements NodeCalls {
     if (node instanceof ClientNode) node.announceLeaving(handOverMs);
   }
 
+  hurryBackups(): void {
+    const { node } = this.#served;
+    if (node instanceof ClientNode) node.hurryBackups();
+  }
+
   stop(plan: StopPlan): Promise<void> {
     const { node } = this.#served;
     node.stopper.shorten(plan);

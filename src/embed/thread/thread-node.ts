@@ -140,6 +140,10 @@ export class ThreadNode extends ClientNode {
     Object.assign(this.#tls!, tls, { ca: tls.ca ?? this.#tls!.ca });
   }
 
+  hurryBackups(): void {
+    this.#link.calls.notify('hurryBackups');
+  }
+
   announceLeaving(handOverMs: number): void {
     this.#link.calls.notify('announceLeaving', handOverMs);
   }
