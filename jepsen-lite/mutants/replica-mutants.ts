@@ -128,7 +128,7 @@ const bugs: readonly Mutant[] = [
     breaks: 'a spare that returns on its store bootstraps a second cluster',
     foundBy: 'one-cluster',
     file: 'src/replica/affiliation.js',
-    text: "(this.#parts.settings.formerClusterId ?? '')",
+    text: "settings.formerClusterId ?? ''",
     replacement: "''",
   },
   {

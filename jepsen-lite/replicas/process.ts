@@ -194,7 +194,7 @@ export class ReplicaProcess implements SimulatedReplica {
       },
     );
     this.#replica = replica;
-    const stopper = (this.#stopper = stopperOf(replica, incarnation));
+    const stopper = (this.#stopper = stopperOf(replica, incarnation, this.#backups));
     this.#listen();
     replica.start();
     replica.ready.then(() => this.#becameReady(), ignore);
@@ -326,7 +326,7 @@ export class ReplicaProcess implements SimulatedReplica {
 }
 
 /** The steps of a replica whose program has no jobs and no effects. */
-function stopperOf(replica: Replica, process: SimulatedProcess): NodeStop {
+function stopperOf(replica: Replica, process: SimulatedProcess, backups?: AutoBackups): NodeStop {
   return new NodeStop(
     { handOverMs: HAND_OVER_MS, stopTimeoutMs: undefined },
     {
@@ -336,6 +336,7 @@ function stopperOf(replica: Replica, process: SimulatedProcess): NodeStop {
         effects: { stop: () => undefined },
         leaderships: { end: ignore },
       },
+      hurryBackups: () => backups?.hurry(Infinity),
       announceLeaving: (forMs) => replica.announceLeaving(forMs),
       leave: async ({ handOverMs }) => {
         replica.leave(handOverMs);

@@ -171,10 +171,16 @@ function isDiscoveryOpen(look: Look, { peers, returnMs }: Candidate): boolean {
 
 function silenceFor(look: Look, { log, peers, returnMs = 0 }: Candidate): number {
   const hasMore = log !== undefined && !addsNothing(look, log);
-  // Under a liveness probe, the same wait would end just before the same kill, again and again.
-  const isShifted = look.records.findIndex((one) => !hasEndedEarly(one)) % 2 === 1;
-  const usualMs = hasMore || isShifted ? SILENCE_MS.survivor : SILENCE_MS.empty;
+  const usualMs = hasMore || seemsProbed(look) ? SILENCE_MS.survivor : SILENCE_MS.empty;
   return Math.max(usualMs, peers.missing === 'closed' ? returnMs : 0);
+}
+
+/**
+ * Whether a liveness probe seems to restart the processes. If each start lasts two, three or six
+ * steps, the sixth would claim just before a kill, again and again. The fifth then does not.
+ */
+function seemsProbed({ wasMarked, records }: Look): boolean {
+  return wasMarked || records.findIndex((one) => !hasEndedEarly(one)) % 2 === 1;
 }
 
 /** Whether a cluster that began with data has sent one heartbeat at most. */

@@ -13,6 +13,8 @@ export interface Look extends Catalog {
   readonly markPrefix: string;
   /** How many marks the present text of the highest record has. */
   readonly markCount: number;
+  /** Whether that text had marks when this process first looked, as after its restart. */
+  readonly wasMarked: boolean;
   /** For how long this process has seen that text with these marks, without a failed call. */
   readonly watchedMs: number;
 }

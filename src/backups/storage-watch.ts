@@ -45,7 +45,9 @@ export class StorageWatch {
     const mark = prefix + markCount;
     this.#seen = seen?.mark === mark ? seen : { mark, sinceMs: environment.now() };
     const watchedMs = Math.max(0, askedAtMs - this.#seen.sinceMs);
-    this.last = { ...catalog, records, markPrefix: prefix, markCount, watchedMs };
+    const { last } = this;
+    const wasMarked = last ? last.wasMarked && last.markPrefix === prefix : markCount > 0;
+    this.last = { ...catalog, records, markPrefix: prefix, markCount, wasMarked, watchedMs };
     return this.last;
   }
 

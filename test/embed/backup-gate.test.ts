@@ -18,7 +18,7 @@ function storage(owners: object[], backups: string[], silentS = 0): Look {
   const files = backups.map((one) => ({ name: `20300101T000000Z-${one}.hfb.gz`, bytes: 1 }));
   const records = owners.map((one, i) => recordIn(i + 1, JSON.stringify(one))).toReversed();
   const silence = { markCount: Math.max(0, silentS / 5 - 1), watchedMs: silentS && 5_000 };
-  return { ...catalogOf(files), records, markPrefix: '', ...silence };
+  return { ...catalogOf(files), records, markPrefix: '', wasMarked: false, ...silence };
 }
 
 const silent = (seconds: number) => storage([A], ['1-1-10'], seconds);
@@ -113,6 +113,7 @@ const ROWS: [string, Look | 'failed', Partial<Candidate>, string][] = [
   ['a new replica after 25 s', silent(25), {}, 'mark'],
   ['a new replica after 30 s', silent(30), {}, 'claim begin'],
   ['marks without an own watch', { ...silent(30), watchedMs: 0 }, {}, 'wait owner'],
+  ['after a restart in the wait', { ...silent(25), wasMarked: true }, {}, 'claim begin'],
   ['after a killed start', storage([A, CLAIM], [], 25), {}, 'claim begin'],
   ['after two', storage([A, CLAIM, CLAIM], [], 25), {}, 'mark'],
 ];
