@@ -63,6 +63,7 @@ export class ReplicaSafety {
   onCommitted: (before: Membership, after: Membership) => void = () => {};
   /** Defined with backups. Such a log forbids a bootstrap then, whatever discovery lists. */
   hasUnsavedLog: ((replica: SimulatedReplica) => boolean) | undefined = undefined;
+  hasFinalOf: (clusterId: string) => boolean = () => false;
   readonly #fleet: FleetView;
   /** The highest term of all earlier clusters. */
   #earlierTerm = 0;
@@ -154,6 +155,8 @@ export class ReplicaSafety {
     if (!view.mayLead) return;
     const { cluster } = this;
     if (this.#ended.has(clusterId)) {
+      // After a final backup nobody waits for a frozen leader. `one-owner` checks its writes.
+      if (this.hasFinalOf(clusterId)) return;
       const text = `${id} leads a cluster that another one has replaced`;
       this.#fleet.violations.report('one-serves', text, [id]);
     }

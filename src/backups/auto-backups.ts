@@ -86,13 +86,14 @@ export class AutoBackups implements ReplicaBackups {
   }
 
   get owner(): ReplicaBackups['owner'] {
-    return this.#gate.watch.last?.records[0];
+    const top = this.#gate.watch.last?.records[0];
+    return top?.storage === this.#context.storage.address ? top : undefined;
   }
 
   /** Resolves to the addresses in the highest record; to none if the storage fails. */
   async recordedAddresses(): Promise<readonly string[]> {
-    const look = await this.#gate.watch.look(this.#closed.signal).catch(() => undefined);
-    return look?.records[0]?.members ?? [];
+    await this.#gate.watch.look(this.#closed.signal).catch(() => undefined);
+    return this.owner?.members ?? [];
   }
 
   get isAdmitted(): boolean {

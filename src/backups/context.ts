@@ -16,8 +16,11 @@ export interface BackupSettings {
   readonly secrets?: readonly string[];
   /** See the option. */
   readonly adopts?: string | undefined;
-  /** Whether this is a service with the defaults for development. */
-  readonly isDevelopment?: boolean;
+  /**
+   * 2 in production, 0 with a service's defaults for development, and 1 otherwise. No process takes
+   * the storage of a higher rank.
+   */
+  readonly rank?: number;
   /** The option `backupInterval`. */
   readonly everyMs?: number | undefined;
   /** See `maxBackupGrowthBytes`. */

@@ -1,6 +1,6 @@
 /** Backups in a directory, such as a mounted network volume. */
 import { randomUUID } from 'node:crypto';
-import { link, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { chown, link, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import { dateNow } from '../system/index.ts';
@@ -79,6 +79,14 @@ export class DirectoryStorage implements BackupStorage {
     return await work().finally(() => this.#pending.delete(call));
   }
 
+  /** The service could not read what root writes, as with `sudo holdfast snapshot revert`. */
+  async #giveToOwner(path: string): Promise<void> {
+    if (process.getuid?.() !== 0) return;
+    const { uid, gid } = await stat(this.address);
+    // Some network volumes have no owners.
+    await chown(path, uid, gid).catch(() => undefined);
+  }
+
   async #publish(
     name: string,
     content: Uint8Array | AsyncIterable<Uint8Array>,
@@ -89,6 +97,7 @@ export class DirectoryStorage implements BackupStorage {
     const part = join(this.address, `holdfast-${randomUUID()}.part`);
     try {
       await writeFile(part, content, { signal, flush: true, mode: 0o640 });
+      await this.#giveToOwner(part);
       signal.throwIfAborted();
       await move(part, join(this.address, name));
     } finally {

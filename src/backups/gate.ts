@@ -20,7 +20,7 @@ export interface Candidate extends GateView {
   readonly claim: { readonly id: string; readonly isFresh: boolean } | undefined;
   /** The identifiers of its secrets, and the option `adopts`. */
   readonly secrets: readonly string[];
-  readonly isDeployed: boolean;
+  readonly rank: number;
   /** False for fixed peers, which only a person stops. */
   readonly mayYield: boolean;
 }
@@ -79,7 +79,7 @@ function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   if (top === undefined || recordOf(look, own.log) !== undefined) return undefined;
   const sharesSecret = top.secrets.some((one) => own.secrets.includes(one));
   if (top.secrets.length > 0 && !sharesSecret) return 'secret';
-  return top.isDeployed && !own.isDeployed ? 'development' : undefined;
+  return top.rank > own.rank ? 'development' : undefined;
 }
 
 function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {
@@ -106,7 +106,7 @@ function yieldOf(look: Look, own: Candidate, log: Log): Yield {
   const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
   // A leader's data are a whole service's, which may still run on another directory.
   const discards = own.mayRecover || isGivenUp || (!saves && !leads(own));
-  return { type: 'yield', successor, saves, discards };
+  return { type: 'yield', successor, saves, discards, isReverted };
 }
 
 function asLeader(look: Look, own: Candidate, log: Log): Decision {

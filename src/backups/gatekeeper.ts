@@ -165,8 +165,7 @@ export class Gatekeeper {
     const former = recordOf(look, log);
     const blank = recordIn(lastEpoch(look) + 1, '{}');
     const claim = this.#context.environment.newId();
-    const isDeployed = former?.isDeployed === true;
-    const record = this.#signed({ ...blank, start, claim, beat: 1, isDeployed });
+    const record = this.#signed({ ...blank, start, claim, beat: 1, rank: former?.rank ?? 0 });
     if (start === 'resume' || start === 'continue') {
       const { parent, keptIndex } = former ?? this.#origin;
       const unreached = Math.max(dateOf(this.#context), log!.term + TERM_GAP);
@@ -179,21 +178,21 @@ export class Gatekeeper {
   }
 
   #signed(record: OwnerRecord): OwnerRecord {
-    const { clusterName, host, secrets = [], isDevelopment } = this.#context;
+    const { clusterName, host, storage, secrets = [], rank = 0 } = this.#context;
     const members = this.host?.addresses() ?? [];
-    const isDeployed = record.isDeployed || isDevelopment !== true;
-    return { ...record, clusterName, host, writer: this.#writer, members, secrets, isDeployed };
+    const own = { clusterName, host, writer: this.#writer, storage: storage.address };
+    return { ...record, ...own, members, secrets, rank: Math.max(record.rank, rank) };
   }
 
   #candidate(run: Run): Candidate {
-    const { secrets = [], adopts, isDevelopment } = this.#context;
+    const { secrets = [], adopts, rank = 0 } = this.#context;
     const view = run.view();
     return {
       ...view,
       log: view.log && { ...view.log, bootstrapper: this.host?.name },
       claim: this.#claim && { id: this.#claim.record.claim, isFresh: this.#isFresh(run) },
       secrets: adopts === undefined ? secrets : [...secrets, adopts],
-      isDeployed: isDevelopment !== true,
+      rank,
       mayYield: this.host !== undefined,
     };
   }

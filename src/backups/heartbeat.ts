@@ -29,7 +29,6 @@ export class Heartbeat {
 
   /** Whether the storage shows whose the held epoch is, which a backup must wait for. */
   get isRecorded(): boolean {
-    const identity = (one?: OwnerRecord): string => [one?.clusterId, one?.secrets].join();
     return identity(this.#stored) === identity(this.#held?.record);
   }
 
@@ -84,4 +83,8 @@ export class Heartbeat {
     this.#wroteAtMs = environment.now();
     this.#beatAt(this.isRecorded ? Math.max(soonMs, begunAtMs + HEARTBEAT_MS) : soonMs);
   }
+}
+
+function identity(record: OwnerRecord | undefined): string {
+  return [record?.clusterId, record?.secrets].join();
 }

@@ -34,8 +34,8 @@ export function outsiderError(address: string, reason: Outsider, look: Look): Ho
       'secret, deploy OLD,NEW, then NEW,OLD, then NEW. If the old secret is lost, stop its ' +
       `cluster, and start once with HOLDFAST_ADOPTS=${secrets[0]} (the option \`adopts\`)`,
     development:
-      `and this process has the defaults for development: ${own}, or none. If it is meant to ` +
-      'take that service over, set HOLDFAST_DATA',
+      `and this process seems to run in development: ${own}, or none. If it is meant to take ` +
+      'these backups over, set NODE_ENV=production',
   };
   return new HoldfastError('configuration-mismatch', `${text}, ${details[reason]}`);
 }

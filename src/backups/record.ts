@@ -31,8 +31,10 @@ export interface OwnerRecord {
   readonly members: readonly string[];
   /** The identifiers of the owner's secrets. */
   readonly secrets: readonly string[];
-  /** Whether the owner is more than a process with the defaults for development. */
-  readonly isDeployed: boolean;
+  /** The highest `rank` among the cluster's leaders: see `BackupSettings`. */
+  readonly rank: number;
+  /** The storage's address. In a copy of the storage, `members` belong to another service. */
+  readonly storage: string;
 }
 
 export function recordText(record: OwnerRecord): string {
@@ -65,7 +67,8 @@ export function recordIn(epoch: number, json: string): OwnerRecord {
     keptIndex: number('keptIndex'),
     members: list('members'),
     secrets: list('secrets'),
-    isDeployed: found['isDeployed'] === true,
+    rank: number('rank'),
+    storage: text('storage'),
   };
 }
 

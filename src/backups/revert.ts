@@ -37,8 +37,8 @@ export function revert(
     const base = contextOf(given, settings, environment, problems, signal);
     const first = await new Gatekeeper(base).watch.look(signal);
     // The storage stays with the service's secrets, which this process need not have.
-    const { secrets = [], isDeployed = false } = first.records[0] ?? {};
-    const gate = new Gatekeeper({ ...base, secrets, isDevelopment: !isDeployed });
+    const { secrets = [], rank = 0 } = first.records[0] ?? {};
+    const gate = new Gatekeeper({ ...base, secrets, rank });
     const { decision, look } = await gate.pass(petitionOf(gate, first, environment), signal);
     if (decision.type !== 'begin') throw inUseError(look!);
     const { records, backups } = look!;

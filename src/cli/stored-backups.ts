@@ -30,8 +30,9 @@ export async function revertTo(
     throw new HoldfastError('invalid-argument', `${storage.address} has no such backup: ${remedy}`);
   }
   const report = await inspectBackup(read(storage, name));
-  const warn = (line: string): void => void process.stderr.write(`${line}\n`);
-  const former = await revertBackups(storage, { ...report, name }, warn);
+  const former = await revertBackups(storage, { ...report, name }, (line) =>
+    process.stderr.write(`${line}\n`),
+  );
   return { report, former };
 }
 

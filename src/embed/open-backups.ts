@@ -10,6 +10,7 @@ import { checkPath } from '../system/typed-path.ts';
 import { secretIdentifiers } from '../wire/index.ts';
 import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
 import { onDemand } from './on-demand.ts';
+import { signOfProduction } from './service/variables.ts';
 
 /** Opens the storage at an address, without a request. */
 export async function storageAt(address: string): Promise<BackupStorage> {
@@ -35,7 +36,7 @@ export async function openBackups(
   options: AutoBackupOptions & { readonly secret?: unknown },
   node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
   environment: Environment,
-  isDevelopment = false,
+  hasDefaultData = false,
 ): Promise<AutoBackups | undefined> {
   const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
   if (backups === undefined) return undefined;
@@ -47,7 +48,7 @@ export async function openBackups(
     host: hostname(),
     secrets: secretIdentifiers(options.secret),
     adopts: options.adopts,
-    isDevelopment,
+    rank: signOfProduction(process.env) === undefined ? Number(!hasDefaultData) : 2,
     everyMs,
     maxGrowthBytes,
     isCustom: typeof backups !== 'string',

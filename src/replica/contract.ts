@@ -89,7 +89,7 @@ export interface StoredState {
 export interface ReplicaBackups {
   /** Whether the storage had a backup at the last look. */
   readonly hasBackup: boolean;
-  /** The highest record at the last look. */
+  /** The highest record at the last look, unless 0.6.0 has written it, or it is a copy. */
   readonly owner: { readonly clusterId: string; readonly members: readonly string[] } | undefined;
   /** False while this replica's node, whenever it leads, rejects writes until the gate agrees. */
   readonly isAdmitted: boolean;

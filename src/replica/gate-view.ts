@@ -69,6 +69,8 @@ export interface Yield {
   readonly saves: boolean;
   /** Whether the store is emptied then. Otherwise the process ends, and a person decides. */
   readonly discards: boolean;
+  /** Whether a person has given the log up, so that one which cannot be replayed may go too. */
+  readonly isReverted: boolean;
 }
 
 export type Verdict =

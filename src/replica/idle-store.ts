@@ -1,4 +1,4 @@
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, messageOf } from '../base/index.ts';
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, Survivor } from '../node/index.ts';
@@ -83,8 +83,13 @@ export class IdleStore {
     const membership = membershipsOf(recovered).at(-1);
     if (membership === undefined) return;
     let text = `${place} is out of date, since the backups have gone on without it`;
-    if (verdict.saves) {
-      const machine = await this.#load(membership, owner);
+    // After a revert, this may be the release before the one that has written the log.
+    const skip = (error: unknown): undefined => {
+      if (!verdict.isReverted) throw error;
+      text += `. Its writes since the last backup cannot be saved (${messageOf(error)})`;
+    };
+    const machine = verdict.saves ? await this.#load(membership, owner).catch(skip) : undefined;
+    if (machine !== undefined) {
       const position = { clusterId: membership.clusterId, index: recovered.lastIndex };
       const file = await backups!.saveYielded({ machine, node: id as NodeId, ...position });
       text += `. Its state is saved as ${file}`;

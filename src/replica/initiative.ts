@@ -131,7 +131,7 @@ export class Initiative {
     const wait = blocker ?? leaderless({ type: 'recovers', address: own.address });
     if (passage !== undefined && isStaying) {
       // A record of this release would show if the other voter had gone on.
-      const isRecorded = (this.#parts.backups?.owner?.members.length ?? 0) > 0;
+      const isRecorded = this.#parts.backups?.owner !== undefined;
       const isHalf = isRecorded ? this.#isHalf : own.stance === 'continues';
       return passage.withoutLeader({ view, own, wait, isDue, isAble, isHalf });
     }

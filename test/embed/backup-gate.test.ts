@@ -44,6 +44,7 @@ const ROWS: [string, Look | 'failed', Partial<Candidate>, string][] = [
     { secrets: [] },
     'claim begin',
   ],
+  ['a laptop', storage([{ ...A, rank: 2 }], []), {}, 'fail development'],
   ['a replaced leader', SUCCEEDED, as('serving'), 'yield saves discards'],
   ['a replaced disk', SUCCEEDED, disk(), 'yield saves'],
   ['a disk that its successor has whole', SUCCEEDED, disk({ log: log(10) }), 'yield discards'],
@@ -125,7 +126,7 @@ const NEWCOMER: Candidate = {
   claim: undefined,
   secrets: ['s'],
   mayRecover: true,
-  isDeployed: true,
+  rank: 1,
   mayYield: true,
 };
 

@@ -1,7 +1,7 @@
 /** Who may take a storage of backups, from the side of programs and commands. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cpSync } from 'node:fs';
+import { chownSync, cpSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { DirectoryStorage } from '../../src/backups/index.ts';
 import { RouteSearch } from '../../src/embed/replica/route-search.ts';
+import { defineStateMachine } from '../../src/index.ts';
 import { FileLogStore, Holdfast, inspectBackup, type ServiceOptions } from '../../src/index.ts';
 import { NodeLogger, systemEnvironment } from '../../src/node/index.ts';
 import { freeRange } from '../support/ports.ts';
@@ -29,8 +30,10 @@ function services(t: TestContext, name: string) {
     });
   /** Runs a short program, and waits for longer than a takeover takes. */
   const count = async (folder: string, more?: ServiceOptions) => {
-    const node = service(folder, more);
-    const result = await node.registry.increment('count').finally(() => node.stop());
+    await using node = service(folder, more);
+    await node.start();
+    const result = await node.registry.increment('count');
+    await node.stop();
     await sleep(300);
     return result;
   };
@@ -53,10 +56,21 @@ cases.set("[AUTO-16] a laptop does not take a deployed service's backups", async
   const { count, root, common } = services(t, 'laptop');
   await count('a');
   const entry = new URL('../../src/index.js', import.meta.url).href;
-  const program = `import('${entry}').then(({ Holdfast }) => Holdfast.service('laptop').start())`;
-  const options = { cwd: root, env: { HOLDFAST_BACKUPS: common.backups }, timeout: 60_000 };
-  const laptop = promisify(execFile)(process.execPath, ['-e', program], options);
-  await assert.rejects(laptop, /has the defaults for development/);
+  const program = `import('${entry}').then(({ Holdfast }) => {
+    const node = Holdfast.service('laptop');
+    return node.start().then(() => node.stop());
+  })`;
+  const run = (more: object) => {
+    const options = {
+      cwd: root,
+      env: { HOLDFAST_BACKUPS: common.backups, ...more },
+      timeout: 90_000,
+    };
+    return promisify(execFile)(process.execPath, ['-e', program], options);
+  };
+  await assert.rejects(run({}), /seems to run in development/);
+  await run({ NODE_ENV: 'production', HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: 'a' });
+  await assert.rejects(count('b'), /seems to run in development/);
 });
 
 cases.set('[AUTO-17] an old copy of a disk saves its state, which all then name', async (t) => {
@@ -188,6 +202,31 @@ cases.set(
   },
 );
 
-describe('owners of backups', { concurrency: 10 }, () => {
+cases.set('[AUTO-19] a replica on a copy of the backups does not join their cluster', async (t) => {
+  const { replica, root, storage, logs } = site(t);
+  await replica(await freeRange(), { secret: OLD });
+  const backups = join(root, 'copy');
+  cpSync(join(storage.address, 'owner-1.json'), join(backups, 'owner-1.json'));
+  const drill = replica(await freeRange(), { secret: OLD, backups });
+  assert.equal(await Promise.race([drill, logs(/not ready .*copy belongs to a cluster/)]), true);
+});
+
+cases.set('[AUTO-20] revert lets the release before a new machine start again', async (t) => {
+  const { count, service, saved, storage, logs } = services(t, 'rollback');
+  await count('a');
+  const [good] = await saved();
+  const added = defineStateMachine({ name: 'added', state: () => ({}), apply: () => undefined });
+  await using bad = service('a', { machines: { added }, backups: undefined });
+  await bad.machine(added).propose({});
+  await bad.stop();
+  if (process.getuid?.() === 0) chownSync(storage.address, 4321, 4321);
+  await holdfast('snapshot', 'revert', join(storage.address, good!.name));
+  assert.equal(statSync(join(storage.address, 'owner-2.json')).uid, statSync(storage.address).uid);
+  await sleep(600);
+  assert.equal(await count('a'), 2);
+  await logs(/cannot be saved .*added/);
+});
+
+describe('owners of backups', { concurrency: 6 }, () => {
   for (const [name, body] of cases) test(name, { timeout: 180_000 }, body);
 });

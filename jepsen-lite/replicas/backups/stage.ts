@@ -141,6 +141,7 @@ export class BackupStage {
       clusterId !== '' &&
       !this.storage.hasEnded(clusterId) &&
       view.lastIndex > (this.storage.lastBackupOf(clusterId)?.index ?? 0);
+    fleet.safety.hasFinalOf = (clusterId) => this.storage.hasFinalOf(clusterId);
     fleet.safety.onNewCluster = (survivor) => {
       const keptUntil = Math.max(0, ...this.storage.backups.map(({ savedAt }) => savedAt));
       this.#begins = { keptUntil, isSurvivor: survivor !== undefined };

@@ -46,8 +46,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const lock = new HolderLock(path, service);
   // A script may use a running holder, although it could not open the store itself.
   if (events.isServer === true) await stores.check(lock.servedUntil());
-  const isDevelopment = setup.data === undefined && signOfProduction(process.env) === undefined;
-  const backups = await openBackups(setup, resolved, environment, isDevelopment);
+  const backups = await openBackups(setup, resolved, environment, setup.data === undefined);
   let running: StoreNode | undefined;
   const start = startOf(local, backups, environment, () => void running?.stop());
   const offlineRenewals = () => notedRenewals(path);

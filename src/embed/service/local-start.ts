@@ -52,10 +52,12 @@ export class LocalStart {
     const idle = new IdleStore(store, this.#environment);
     const ignoreAbort = onAbort(signal, () => backups?.close());
     try {
-      const content = await this.#check(idle, downtimeMs, signal).finally(() => idle.release());
+      const content = await this.#check(idle, downtimeMs, signal);
+      await idle.release();
       if (content !== 'data') await this.#begin(store, mayCreate || content === 'reverted', signal);
       backups?.admit(true);
     } catch (error) {
+      await idle.release();
       checkNotAborted(signal);
       throw error;
     } finally {
