@@ -24,7 +24,7 @@ export interface Petition {
   /** Called after each look that ends in a wait. It may throw, to give up. */
   readonly waits: (reason: WaitReason, failure?: unknown) => unknown;
   /** Changes the record of a claim. */
-  readonly claims?: (record: OwnerRecord, look: Look) => OwnerRecord;
+  readonly claims?: (record: OwnerRecord) => OwnerRecord;
 }
 
 /** `look` is undefined for a process that resumes without the storage. */
@@ -37,8 +37,10 @@ export interface Outcome {
 interface Run extends Petition {
   readonly signal: AbortSignal;
   readonly begunAtMs: number;
-  /** Since when the storage owes a response; Infinity while it works. */
-  owedSinceMs: number;
+  /** `sinceMs` is the beginning of the first step that has not succeeded. */
+  storage:
+    | { readonly type: 'working' }
+    | { readonly type: 'asked' | 'failing'; readonly sinceMs: number };
 }
 
 type Origin = Pick<OwnerRecord, 'parent' | 'keptIndex'>;
@@ -89,7 +91,7 @@ export class Gatekeeper {
     const begunAtMs = this.#context.environment.now();
     this.watch.interrupt();
     return within([given, this.#context.closed], (signal) => {
-      const run = { ...petition, signal, begunAtMs, owedSinceMs: begunAtMs };
+      const run: Run = { ...petition, signal, begunAtMs, storage: { type: 'working' } };
       return Promise.race([this.#untilDecided(run), this.#untilFailed(run)]);
     });
   }
@@ -104,12 +106,19 @@ export class Gatekeeper {
 
   async #untilFailed(run: Run): Promise<Outcome> {
     for (;;) {
-      const leftMs = run.owedSinceMs + FAILED_MS - this.#context.environment.now();
+      const leftMs = this.#failsSinceMs(run) + FAILED_MS - this.#context.environment.now();
       if (leftMs <= 0 && decide('failed', this.#candidate(run)).type === 'resume') {
         return { decision: { type: 'resume' }, look: undefined };
       }
       await sleep(this.#context, Math.min(FAILED_MS, Math.max(CHECK_MS, leftMs)), run.signal);
     }
+  }
+
+  /** A storage that is only slow has not failed, however many calls a step takes. */
+  #failsSinceMs({ storage }: Run): number {
+    if (storage.type === 'working') return Infinity;
+    if (storage.type === 'failing') return storage.sinceMs;
+    return Math.max(storage.sinceMs, this.#context.storage.respondedAtMs);
   }
 
   async #untilDecided(run: Run): Promise<Outcome> {
@@ -118,6 +127,7 @@ export class Gatekeeper {
       run.signal.throwIfAborted();
       if ('failure' in step) {
         this.watch.interrupt();
+        run.storage = { type: 'failing', sinceMs: this.#failsSinceMs(run) };
         await run.waits('storage', step.failure);
         await sleep(this.#context, this.#pauseMs(run, PAUSE_MS.afterFailure), run.signal);
         continue;
@@ -133,7 +143,7 @@ export class Gatekeeper {
   /** Looks, decides, and makes the write that the gate asks for. */
   async #step(run: Run): Promise<{ readonly decision: Decision; readonly look: Look }> {
     const { environment, storage } = this.#context;
-    run.owedSinceMs = Math.min(run.owedSinceMs, environment.now());
+    if (run.storage.type === 'working') run.storage = { type: 'asked', sinceMs: environment.now() };
     const look = await this.watch.look(run.signal);
     run.signal.throwIfAborted();
     const own = this.#candidate(run);
@@ -142,7 +152,7 @@ export class Gatekeeper {
     if (decision.type === 'mark') {
       await storage.create(look.markPrefix + (look.markCount + 1), this.#writer, run.signal);
     }
-    run.owedSinceMs = Infinity;
+    run.storage = { type: 'working' };
     this.#context.report('access', undefined);
     return { decision, look };
   }
@@ -150,7 +160,7 @@ export class Gatekeeper {
   async #makeClaim(run: Run, before: Look, own: Candidate, start: Start): Promise<void> {
     const { environment, storage } = this.#context;
     const usual = this.#recordFor(before, own, start);
-    const wanted = run.claims?.(usual, before) ?? usual;
+    const wanted = run.claims?.(usual) ?? usual;
     const last = this.#claim;
     // A retry keeps its id, since the first call may still arrive.
     const isRetry =
@@ -179,9 +189,10 @@ export class Gatekeeper {
 
   #signed(record: OwnerRecord): OwnerRecord {
     const { clusterName, host, storage, secrets = [], rank = 0 } = this.#context;
-    const members = this.host?.addresses() ?? [];
+    const { addresses, isEphemeral = false } = this.host ?? {};
+    const cluster = { members: addresses?.() ?? [], secrets, isEphemeral };
     const own = { clusterName, host, writer: this.#writer, storage: storage.address };
-    return { ...record, ...own, members, secrets, rank: Math.max(record.rank, rank) };
+    return { ...record, ...own, ...cluster, rank: Math.max(record.rank, rank) };
   }
 
   #candidate(run: Run): Candidate {

@@ -33,6 +33,8 @@ export interface OwnerRecord {
   readonly secrets: readonly string[];
   /** The highest `rank` among the cluster's leaders: see `BackupSettings`. */
   readonly rank: number;
+  /** False if the owner's disks may resume after its final backup, while the storage is away. */
+  readonly isEphemeral: boolean;
   /** The storage's address. In a copy of the storage, `members` belong to another service. */
   readonly storage: string;
 }
@@ -68,6 +70,7 @@ export function recordIn(epoch: number, json: string): OwnerRecord {
     members: list('members'),
     secrets: list('secrets'),
     rank: number('rank'),
+    isEphemeral: found['isEphemeral'] === true,
     storage: text('storage'),
   };
 }

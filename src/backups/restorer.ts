@@ -29,6 +29,7 @@ const CRASH_LOOP =
 
 const LOSSES = {
   none: 'It is final: no write is lost',
+  disks: 'It is final: it has all writes, unless the former disks have run without this storage',
   reverted: '`holdfast snapshot revert` has chosen it: writes after it are given up',
   unknown: 'It is not final, or a later cluster has run: writes after it are lost',
 } as const;
@@ -70,11 +71,11 @@ export class Restorer {
     if (recentCrashes(before, lastEpoch(before), date) > 1) environment.log('error', CRASH_LOOP);
     const [owner] = before.records;
     const silentMs = owner && !hasEnded(before) ? (before.markCount + 1) * STEP_MS : 0;
-    const { revision, time } = machine.beginHold(loss === 'none' ? Infinity : silentMs, date);
+    const { revision, time } = machine.beginHold(isFinal(loss) ? Infinity : silentMs, date);
     // The bootstrap raises it to the date. This covers a clock that is behind.
     const index = Math.max(revision, file.index, before.backups[0]?.index ?? 0) + LOST_WRITES;
     // Clients may have followed a cluster that has left no good backup.
-    const last = owner?.clusterId || owner?.parent || '';
+    const last = owner?.clusterId ?? '';
     const ancestors = ancestorsOfRestored(descendsFrom(last, clusterId) ? last : clusterId);
     const digest = createHash('sha256').update(file.name).digest('hex');
     const peers = new Map([[id, OWN_SEED_ADDRESS]]);
@@ -164,16 +165,22 @@ export class Restorer {
     const age = ageText(dateOf(this.#context) - savedAt);
     const text = `the cluster begins from the backup ${name} in ${storage.address}, ${age} old`;
     const yielded = this.#gate.watch.last?.yielded[0];
-    const isDoubtful = loss === 'none' && yielded !== undefined;
+    const isDoubtful = isFinal(loss) && yielded !== undefined;
     const doubt = `Its cluster has stopped in order, but ${yieldedText(yielded?.name ?? '')}`;
     environment.log('warn', `${text}. ${isDoubtful ? doubt : LOSSES[loss]}`);
   }
 }
 
 /** @param before what the storage has shown before the claim */
-function lossOf({ isFinal, epoch, index }: BackupFile, before: Look): Loss {
-  if (before.records.some((one) => one.epoch === epoch && one.start === 'revert'))
-    return 'reverted';
+function lossOf(file: BackupFile, before: Look): Loss {
+  const { epoch, index } = file;
+  const owner = before.records.find((one) => one.epoch === epoch);
+  if (owner?.start === 'revert') return 'reverted';
   const isLast = epoch === lastEpoch(before) && index >= (before.backups[0]?.index ?? 0);
-  return isFinal && isLast ? 'none' : 'unknown';
+  if (!file.isFinal || !isLast) return 'unknown';
+  return owner?.isEphemeral === true ? 'none' : 'disks';
+}
+
+function isFinal(loss: Loss): boolean {
+  return loss === 'none' || loss === 'disks';
 }

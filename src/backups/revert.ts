@@ -2,14 +2,16 @@
  * Makes an earlier file the newest backup: it passes the gate as a new cluster would, and ends its
  * epoch with a copy. The next start begins from that, and stores of earlier epochs yield.
  */
-import { HoldfastError } from '../base/index.ts';
+import { createHash } from 'node:crypto';
+import { ancestorsOfRestored, formatLineage, HoldfastError } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import { WITHOUT_PEERS } from '../replica/index.ts';
-import { backupName } from './catalog.ts';
+import { backupName, yieldedName } from './catalog.ts';
 import { contextOf, within } from './context.ts';
 import { SILENCE_MS, type WaitReason } from './gate.ts';
 import { Gatekeeper, type Petition } from './gatekeeper.ts';
 import { Problems } from './problems.ts';
+import type { OwnerRecord } from './record.ts';
 import type { Look } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
 import { STALL_MS } from './timed-storage.ts';
@@ -23,7 +25,7 @@ export interface Reversion {
 }
 
 /**
- * Resolves to the name of the backup that was the newest before, if there was one.
+ * Resolves to the file that keeps the state which is given up, if there is one.
  * @throws HoldfastError `data-in-use` while a cluster runs
  */
 export function revert(
@@ -41,15 +43,23 @@ export function revert(
     const gate = new Gatekeeper({ ...base, secrets, rank });
     const { decision, look } = await gate.pass(petitionOf(gate, first, environment), signal);
     if (decision.type !== 'begin') throw inUseError(look!);
-    const { records, backups } = look!;
+    const { epoch, clusterId, parent } = look!.records[0]!;
+    const [newest] = look!.backups;
     // Later tokens must exceed those of the newest backup.
-    const { term = 0, index = 0 } = backups[0] ?? {};
-    const copy = backupName({ savedAt, epoch: records[0]!.epoch, term, index, isFinal: true });
-    gate.hold(look!, '', signal);
-    await base.storage
-      .write(copy, given.read(name, signal), signal, STALL_MS)
-      .finally(() => gate.heartbeat.release());
-    return backups[0]?.name;
+    const { term = 0, index = 0 } = newest ?? {};
+    const copy = (from: string, to: string): Promise<void> =>
+      base.storage.write(to, given.read(from, signal), signal, STALL_MS);
+    gate.hold(look!, clusterId, signal);
+    try {
+      // Thinning would soon delete it.
+      const isGivenUp = newest !== undefined && newest.name !== name;
+      const former = isGivenUp ? yieldedName(epoch, parent || clusterId, index) : undefined;
+      if (former !== undefined) await copy(newest!.name, former);
+      await copy(name, backupName({ savedAt, epoch, term, index, isFinal: true }));
+      return former;
+    } finally {
+      gate.heartbeat.release();
+    }
   });
 }
 
@@ -65,11 +75,19 @@ function petitionOf(gate: Gatekeeper, first: Look, environment: Environment): Pe
   return {
     view: () => ({ ...WITHOUT_PEERS, node: 'none', log: undefined }),
     waits,
-    claims(record, { records: [top] }) {
-      const { parent, keptIndex } = top?.start === 'revert' ? top : record;
-      return { ...record, start: 'revert', parent, keptIndex };
-    },
+    claims: (record) => ({
+      ...record,
+      start: 'revert',
+      clusterId: successorId(record, environment),
+    }),
   };
+}
+
+/** Returns an id that descends from the last cluster's. By that, 0.6.0 knows its disk to be old. */
+function successorId({ claim, parent }: OwnerRecord, environment: Environment): string {
+  const hash = createHash('sha256').update(claim).digest('hex');
+  const bootstrappedAt = Math.floor(1_000 * (environment.date?.() ?? 0));
+  return `${hash}-1-${formatLineage({ bootstrappedAt, ancestors: ancestorsOfRestored(parent) })}-0`;
 }
 
 function inUseError({ records: [top] }: Look): HoldfastError {

@@ -45,7 +45,7 @@ export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord |
 /** Returns the record of the newest backup, if it shows whose that is. */
 export function newestOwner({ records, backups: [newest] }: Look): OwnerRecord | undefined {
   const record = records.find(({ epoch }) => epoch === newest?.epoch);
-  return record?.clusterId || record?.start === 'revert' ? record : undefined;
+  return record?.clusterId ? record : undefined;
 }
 
 /** Whether a later epoch than the log's has a backup. */
@@ -54,7 +54,7 @@ export function isOutdated(look: Look, log: Log): boolean {
   if (owner === undefined) return false;
   if (own !== undefined) return owner.epoch > own.epoch;
   // A cluster that a person has restored or recovered has no record yet.
-  return !replaces(log.clusterId, owner.clusterId || owner.parent);
+  return !replaces(log.clusterId, owner.clusterId);
 }
 
 /** Whether the newest backup is of the log's own cluster, and goes beyond the log. */

@@ -13,6 +13,8 @@ export const STALL_MS = 60_000;
 
 export class TimedStorage {
   readonly address: string;
+  /** When a call has last succeeded. */
+  respondedAtMs: number = -Infinity;
   readonly #storage: BackupStorage;
   readonly #environment: Environment;
   #callMs = MAX_CALL_MS;
@@ -109,10 +111,12 @@ export class TimedStorage {
     const ignoreAbort = onAbort(signal, () => own.abort(signal.reason));
     try {
       progressed();
-      return await new Promise<T>((resolve, reject) => {
+      const result = await new Promise<T>((resolve, reject) => {
         onAbort(own.signal, () => reject(own.signal.reason));
         Promise.resolve(work(own.signal, progressed)).then(resolve, reject);
       });
+      this.respondedAtMs = this.#environment.now();
+      return result;
     } catch (error) {
       own.abort(error);
       throw error;

@@ -18,7 +18,7 @@ export async function catalogAt(address: string): Promise<Catalog> {
   return catalogOf(files);
 }
 
-/** Makes this file the newest backup. Resolves to its report, and the former newest one's name. */
+/** Makes this file the newest backup. Resolves to its report, and the copy of the former one. */
 export async function revertTo(
   address: string,
   name: string,

@@ -63,7 +63,7 @@ export const WITHOUT_PEERS: Omit<GateView, 'node' | 'log'> = {
 /** The storage has later data than the log. */
 export interface Yield {
   readonly type: 'yield';
-  /** The cluster that has them; '' after `holdfast snapshot revert`. */
+  /** The cluster that has them. */
   readonly successor: string;
   /** Whether the log may have writes that those lack, so that it must be saved first. */
   readonly saves: boolean;
@@ -87,6 +87,7 @@ export interface GatedHost {
   readonly name: string;
   /** Where a new replica can find its cluster. */
   readonly addresses: () => readonly string[];
+  readonly isEphemeral: boolean;
   readonly mayRecover: () => boolean;
   /** Called when its node leads, and must stop. The node is sealed already. */
   readonly dismissed: (verdict: Verdict) => void;

@@ -63,6 +63,7 @@ export class Passage {
     backups.guard({
       name: settings.id,
       addresses,
+      isEphemeral: settings.isEphemeral === true,
       mayRecover: () => cluster.mayRecover,
       dismissed: (verdict) => this.#carryOut(verdict),
     });
@@ -187,7 +188,7 @@ export class Passage {
     const { successor } = verdict;
     const own = cluster.knownId;
     slot.giveUp(verdict, () => {
-      cluster.rebind(isReady() ? successor || own : '');
+      cluster.rebind(isReady() ? successor : '');
       if (!isReady() || successor === own || replaces(successor, own)) return;
       const text = "this program's client cannot follow the cluster that has the backups now";
       fail(new HoldfastError('wrong-cluster', `${text}: start the process again`));

@@ -59,6 +59,7 @@ const RUNBOOK = 'docs/operators/runbooks/lost-replicas.md';
 const MUST_LIST =
   'It must list replicas that are not ready, too: in Kubernetes, use a headless service with ' +
   'publishNotReadyAddresses';
+const WITH_BACKUPS = 'A replica with `advertise` begins from its backups without being listed';
 const IF_LOST =
   'If its majority is lost for good, run `holdfast recover`: see "A majority of replicas is ' +
   `lost" in ${RUNBOOK}`;
@@ -112,7 +113,7 @@ export function waitsFor(wait: Readiness): string {
         'address'
       );
     case 'unlisted':
-      return `discovery does not list ${wait.address}. ${MUST_LIST}`;
+      return `discovery does not list ${wait.address}. ${MUST_LIST}. ${WITH_BACKUPS}`;
     case 'yields':
       return `${wait.address} is expected to bootstrap the cluster`;
     case 'same-address':

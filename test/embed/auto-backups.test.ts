@@ -45,7 +45,7 @@ describe('saving and restoring', { concurrency: 3 }, () => {
     await Promise.all([...old.map((node) => node.stop()), writing]);
 
     const next = await replica(discover, { create: false });
-    await logs(/begins from the backup .* s old\. It is final/);
+    await logs(/begins from the backup .* s old\. It is final: no write is lost/);
     assert.ok(Number((await next.registry.get('count'))?.text()) >= acknowledged);
     await assert.rejects(next.registry.acquire('held', { try: true }), { code: 'locked' });
     assert.ok((await next.registry.acquire('free', { try: true })).token > lock.token);

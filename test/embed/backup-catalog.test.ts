@@ -44,7 +44,7 @@ test('[AUTO-4] a record keeps its fields, and a damaged one names nobody', () =>
   const text =
     '{"clusterName":"shop","clusterId":"c","host":"h","writer":"w","replica":"r","beat":3,' +
     '"start":"begin","claim":"x","term":4,"parent":"p","keptIndex":5,"members":["a:1"],' +
-    '"secrets":["s"],"rank":2,"storage":"s3://b"}';
+    '"secrets":["s"],"rank":2,"isEphemeral":true,"storage":"s3://b"}';
   assert.equal(recordText(recordIn(1, text)), text);
   assert.deepEqual(recordIn(1, '{"members":[7],"term":"x"}'), recordIn(1, text.slice(0, 30)));
 });

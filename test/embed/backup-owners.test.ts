@@ -1,13 +1,14 @@
 /** Who may take a storage of backups, from the side of programs and commands. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { chownSync, cpSync, statSync } from 'node:fs';
+import { chownSync, cpSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { DirectoryStorage } from '../../src/backups/index.ts';
+import { descendsFrom } from '../../src/base/index.ts';
 import { RouteSearch } from '../../src/embed/replica/route-search.ts';
 import { defineStateMachine } from '../../src/index.ts';
 import { FileLogStore, Holdfast, inspectBackup, type ServiceOptions } from '../../src/index.ts';
@@ -83,7 +84,7 @@ cases.set('[AUTO-17] an old copy of a disk saves its state, which all then name'
   await next.start();
   const file = await until('the status', () => next.status().node?.backups?.yielded);
   assert.equal((await inspectBackup(join(storage.address, file))).keys, 1);
-  assert.doesNotMatch(lines.join('\n'), /no write is lost/);
+  assert.doesNotMatch(lines.join('\n'), /It is final/);
   const metric = next.metrics().find(({ name }) => name === 'holdfast_auto_backup_yielded');
   assert.deepEqual(metric?.samples, [{ labels: { file }, value: 1 }]);
   const target = ['--endpoints', next.status().node!.address];
@@ -145,7 +146,10 @@ cases.set('[AUTO-20] revert takes one machine back on its disk, and forth again'
   await logs(/has chosen it: writes after it are given up/);
   await revert(/revert to (\S+)/.exec(stdout)![1]);
   assert.equal(await count('a', { secret: OLD }), 4);
-  assert.doesNotMatch(JSON.stringify(await storage.list()), /yielded/);
+  assert.match(stdout, /revert to yielded-/);
+  const idOf = (epoch: number) =>
+    JSON.parse(readFileSync(join(storage.address, `owner-${epoch}.json`), 'utf8')).clusterId;
+  assert.ok(descendsFrom(idOf(4), idOf(3)), 'by this, 0.6.0 rejects its disk');
 });
 
 cases.set(
@@ -225,6 +229,18 @@ cases.set('[AUTO-20] revert lets the release before a new machine start again', 
   await sleep(600);
   assert.equal(await count('a'), 2);
   await logs(/cannot be saved .*added/);
+});
+
+cases.set('[AUTO-17] a slow storage still keeps an old disk from serving', async (t) => {
+  const { count, storage, lines } = services(t, 'slow');
+  await count('a');
+  await count('b');
+  assert.match(lines.join('\n'), /It is final: it has all writes, unless the former disks/);
+  for (const method of ['list', 'create', 'write'] as const) {
+    const call: Function = storage[method].bind(storage);
+    storage[method] = (...given: unknown[]) => sleep(900).then(() => call(...given));
+  }
+  await assert.rejects(count('a', { backups: storage }), /is out of date/);
 });
 
 describe('owners of backups', { concurrency: 6 }, () => {

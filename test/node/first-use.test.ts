@@ -178,6 +178,8 @@ test('[LEVEL-51] each feature that a service may lack for a day raises the level
     ordinaryValues: BOOK,
     expire: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
     keepTtl: KEEP_TTL,
+    incrementTtl: { ...TXN, success: [{ type: 'increment', key: 'n', by: 1, ttlMs: 60_000 }] },
+    ttlReserve: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
   };
   for (const feature of LEVELS.slice(FORMER_LEVEL).flatMap(({ brings }) => brings)) {
     const service = await upgraded({ seats: 1 });
@@ -225,7 +227,7 @@ test('[LEVEL-52] an older, holding or absent member prevents a first use', async
   await service.cluster.stop('c');
   await service.pass(DELAY_MS);
   for (const command of [KEEP_TTL, BOOK])
-    assert.match(await service.send(command), /^retried.* c is not connected/);
+    assert.match(await service.send(command), /^retried.* c is not connected.* replace it/);
   await service.deploy({ seats: 1 }, ['c']);
   await service.pass(2 * DELAY_MS);
   assert.deepEqual(service.versions, [FORMER_LEVEL, 0]);

@@ -181,7 +181,9 @@ ${examples('holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.h
       if (globalFormat(command) === 'json') return printJson({ ...reportJson(report), former });
       const date = new Date(report.savedAt).toISOString();
       printLine(`the next start begins from the state of ${date}, with ${report.keys} keys`);
-      if (former !== undefined && former !== name) printLine(`to undo this, revert to ${former}`);
+      if (former === undefined) return;
+      printLine(`to undo this, revert to ${former}`);
+      printLine('delete that file once you no longer need it');
     });
 }
 

@@ -36,6 +36,7 @@ export class LocalStart {
     options.backups?.guard({
       name: createHash('sha256').update(`${hostname()} ${options.place}`).digest('base64url'),
       addresses: () => [],
+      isEphemeral: false,
       mayRecover: () => false,
       dismissed: options.stopNode,
     });

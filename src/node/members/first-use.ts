@@ -6,7 +6,7 @@ import type { CommandNeeds, ServiceUpgrades } from '../runtime/service-upgrades.
 import { settleWaiter, type Waiter } from '../runtime/waiter.ts';
 import type { LeaderSideRunner } from '../calls/leader-side-runner.ts';
 
-const BUSY = 'the leader is busy with another change';
+const BUSY = 'the leader is busy with another change: retry';
 const RETRY_MS = 200;
 
 interface Parts {
@@ -72,8 +72,9 @@ export class FirstUse {
   /** Clients retry this error until their timeout. */
   #notNow(rule: string): HoldfastError {
     const { level } = this.#parts;
-    const why = level.unreachable(level.members()) ?? BUSY;
+    const absent = level.unreachable(level.members());
+    const why = absent ? `${absent}: start it again, or replace it by a new replica` : BUSY;
     const fields = { retryAfterMs: RETRY_MS };
-    return new HoldfastError('overloaded', `${rule}; ${why}: retry`, { fields });
+    return new HoldfastError('overloaded', `${rule}; ${why}`, { fields });
   }
 }

@@ -42,7 +42,7 @@ await check('snapshot list, status and restore with the address of backups', asy
 
 await check('snapshot revert', async () => {
   const [{ name }] = JSON.parse(await holdfast('snapshot list backups -w json'));
-  equal(JSON.parse(await holdfast(`snapshot revert backups/${name} -w json`)).former, name);
+  equal(JSON.parse(await holdfast(`snapshot revert backups/${name} -w json`)).keys, 1);
 });
 
 await check('jepsen-lite one-machine, replicas --backups, mutants --first-seed', async () => {
