@@ -142,7 +142,10 @@ test('[SHARE-6] [SHARE-7] if the data are deleted, each service stops and says w
   rmSync(join(project.path, '.holdfast'), { recursive: true, maxRetries: 3 });
   for (const child of all) child.kill('SIGCONT');
   for (const child of all) {
-    const { value } = await until('a stop', () => project.events('stopped', child.pid)[0]);
+    const { value } = await until(
+      () => `a stop: ${child.output}`,
+      () => project.events('stopped', child.pid)[0],
+    );
     assert.match(value, /was deleted or replaced .*: restart the process/, child.output);
     child.kill('SIGKILL');
     await child.ended;

@@ -197,8 +197,9 @@ export class JobWorker {
           void this.stop(0);
           break;
         }
-        const isUseless = this.#isStopping && !this.#state.isInDoubt && !this.#ended.length;
-        if (isUseless || signal.aborted) break;
+        const hasNews = this.#state.isInDoubt || this.#ended.length > 0;
+        const isUseless = !hasNews || (error as HoldfastError).code === 'closed';
+        if ((this.#isStopping && isUseless) || signal.aborted) break;
         if (failures > 0)
           this.#warn('wait', `jobs are paused in this process, which retries: ${messageOf(error)}`);
         await pause(backoffMs(RETRY, failures++), environment, signal);
