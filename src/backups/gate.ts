@@ -7,12 +7,21 @@ import { wasRecoveredFrom } from '../base/index.ts';
 import { chooseOrigin, type GateView, type Yield } from '../replica/index.ts';
 import type { OwnerRecord, Start } from './record.ts';
 import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
-import { isSavedFinally, newestOwner, recordOf, type Log, type Look } from './standing.ts';
+import {
+  isMisplaced,
+  isSavedFinally,
+  newestOwner,
+  recordOf,
+  type Log,
+  type Look,
+} from './standing.ts';
 
 /** A mark stands for this much silence, which one process has watched without a failed call. */
 export const STEP_MS = 5_000;
 /** Who has more to keep claims sooner. */
 export const SILENCE_MS = { leader: 20_000, survivor: 25_000, empty: 30_000 } as const;
+/** A living owner's record changes sooner. */
+const LIVING_MS = 15_000;
 
 export interface Candidate extends GateView {
   readonly log: Log | undefined;
@@ -32,7 +41,7 @@ export type WaitReason =
   | 'storage'
   | 'owner'
   | 'two-clusters'
-  | 'foreign'
+  | Outsider
   | 'deposed'
   | 'ineligible'
   | 'election'
@@ -44,6 +53,8 @@ export type WaitReason =
 export type Decision =
   /** `ended`: the final backup of a node that stops exists already. */
   | { readonly type: 'resume' | 'begin' | 'continue' | 'ended' }
+  /** Resume, although another cluster keeps the storage. */
+  | { readonly type: 'bypass' }
   /** Both ask for one conditional write, and another look. */
   | { readonly type: 'mark' }
   | { readonly type: 'claim'; readonly start: Start }
@@ -83,7 +94,7 @@ function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
 }
 
 function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {
-  if (node === 'serving' || node === 'stopping') return wait('foreign');
+  if (node === 'serving' || node === 'stopping') return wait(reason);
   // During a rotation of secrets, a leader may accept this process before its record shows that.
   return peers.running === 'none' ? { type: 'fail', reason } : wait('election');
 }
@@ -94,6 +105,11 @@ function asOutdated(look: Look, own: Candidate, log: Log): Decision {
   const isDoubtful = recordOf(look, log) === undefined || look.records[0]!.start === '';
   const stays = !own.mayYield || node === 'stopping' || (isDoubtful && node === 'serving');
   if (stays) return wait('two-clusters');
+  if (isMisplaced(look, log) && !own.mayRecover) {
+    return node !== 'leaderless' && peers.running === 'none'
+      ? { type: 'bypass' }
+      : wait('election');
+  }
   const mayServe = peers.running === 'own' || peers.running === 'unknown';
   return isDoubtful && mayServe ? wait('election') : yieldOf(look, own, log);
 }
@@ -145,6 +161,9 @@ function toBegin(look: Look, own: Candidate): Decision {
   const silence = isFree ? undefined : untilSilent(look, silenceFor(look, own));
   if (silence?.type === 'mark') return silence;
   const obstacle = obstacleOf(look, own) ?? (isDiscoveryOpen(look, own) ? 'discovery' : undefined);
+  // Nobody must be advised to recover a cluster whose leader still sends heartbeats.
+  const mayLive = !isFree && !hasEnded(look) && look.markCount * STEP_MS < LIVING_MS;
+  if (obstacle === 'person' && mayLive) return wait('owner');
   return obstacle === undefined ? (silence ?? claim('begin')) : wait(obstacle);
 }
 

@@ -29,9 +29,11 @@ export interface Petition {
 
 /** `look` is undefined for a process that resumes without the storage. */
 export interface Outcome {
-  readonly decision: Exclude<Decision, { type: 'mark' | 'claim' | 'wait' }>;
+  readonly decision: Exclude<Decision, { type: 'mark' | 'claim' | 'wait' | 'bypass' }>;
   readonly look: Look | undefined;
 }
+
+const WITHOUT_STORAGE: Outcome = { decision: { type: 'resume' }, look: undefined };
 
 /** One call of `pass`. */
 interface Run extends Petition {
@@ -108,7 +110,7 @@ export class Gatekeeper {
     for (;;) {
       const leftMs = this.#failsSinceMs(run) + FAILED_MS - this.#context.environment.now();
       if (leftMs <= 0 && decide('failed', this.#candidate(run)).type === 'resume') {
-        return { decision: { type: 'resume' }, look: undefined };
+        return WITHOUT_STORAGE;
       }
       await sleep(this.#context, Math.min(FAILED_MS, Math.max(CHECK_MS, leftMs)), run.signal);
     }
@@ -134,6 +136,7 @@ export class Gatekeeper {
       }
       const { decision, look } = step;
       if (decision.type === 'mark' || decision.type === 'claim') continue;
+      if (decision.type === 'bypass') return WITHOUT_STORAGE;
       if (decision.type !== 'wait') return { decision, look };
       await run.waits(decision.reason);
       await this.#pause(run, look);

@@ -1,5 +1,5 @@
 /** Where a log stands among the epochs of a storage. */
-import { replaces } from '../base/index.ts';
+import { isUnrelated, recoveryIn, replaces } from '../base/index.ts';
 import { wasBootstrappedBy, type NodeId } from '../node/index.ts';
 import type { LogPosition } from '../replica/index.ts';
 import type { BackupFile, Catalog } from './catalog.ts';
@@ -53,8 +53,16 @@ export function isOutdated(look: Look, log: Log): boolean {
   const [own, owner] = [recordOf(look, log), newestOwner(look)];
   if (owner === undefined) return false;
   if (own !== undefined) return owner.epoch > own.epoch;
-  // A cluster that a person has restored or recovered has no record yet.
-  return !replaces(log.clusterId, owner.clusterId);
+  // A cluster that a person has restored or recovered has no record yet. A backup after the
+  // recovery shows that the majority was only cut off.
+  const recoveredAt = recoveryIn(log.clusterId).recovery?.date ?? Infinity;
+  return !replaces(log.clusterId, owner.clusterId) || look.backups[0]!.savedAt > recoveredAt;
+}
+
+/** Whether this outdated log has never had to do with the backups, as at a wrong address. */
+export function isMisplaced(look: Look, log: Log): boolean {
+  const isNamed = recordOf(look, log) !== undefined;
+  return !isNamed && isUnrelated(newestOwner(look)!.clusterId, log.clusterId);
 }
 
 /** Whether the newest backup is of the log's own cluster, and goes beyond the log. */

@@ -60,6 +60,12 @@ export function replaces(clusterId: string, otherId: string): boolean {
   );
 }
 
+/** Whether it is certain that two clusters have no history in common. */
+export function isUnrelated(clusterId: string, otherId: string): boolean {
+  if (lineageOf(clusterId).ancestors.length === MAX_ANCESTORS) return false;
+  return clusterId !== otherId && !replaces(clusterId, otherId) && !replaces(otherId, clusterId);
+}
+
 /** Whether a survivor of an earlier cluster has begun this one. */
 export function isRecovered(clusterId: string): boolean {
   return clusterId.includes(RECOVERED_SEED) && clusterId.split('-')[1] === RECOVERED_SEED;

@@ -15,6 +15,7 @@ export {
   RECOVERED_SEED,
   replaces,
   isRecovered,
+  isUnrelated,
   wasRecoveredFrom,
   formatLineage,
   lineageOf,

@@ -29,9 +29,9 @@ export function secretTls(options: { secret?: unknown; tls?: unknown }): SecretT
   return certificatesOf(secretsIn(secret));
 }
 
-/** Returns the public identifiers of the secrets in the option. */
+/** Returns the public identifiers of the secrets in the option. Having none has one too. */
 export function secretIdentifiers(secret: unknown): string[] {
-  return secret === undefined ? [] : secretsIn(secret).map(identifierOf);
+  return secret === undefined ? ['0'.repeat(16)] : secretsIn(secret).map(identifierOf);
 }
 
 function secretsIn(secret: unknown): string[] {

@@ -5,6 +5,7 @@ import { catalogOf } from '../../src/backups/index.ts';
 import { decide, type Candidate } from '../../src/backups/gate.ts';
 import { recordIn } from '../../src/backups/record.ts';
 import type { Look } from '../../src/backups/standing.ts';
+import { RECOVERED_SEED, withRecovery } from '../../src/base/index.ts';
 import { chooseOrigin, WITHOUT_PEERS } from '../../src/replica/index.ts';
 
 const A = { clusterId: 'a', start: 'begin', beat: 9, members: ['a:1'], secrets: ['s'] };
@@ -31,6 +32,16 @@ const other = (more: object) => peers({ survivors: [{ log: log(30), isAhead: tru
 const [survivor, half] = [as('leaderless'), as('leaderless', { isHalf: true })];
 const won = (isFresh = true) => ({ claim: { id: 'mine', isFresh } });
 const disk = (more = {}) => as('closed', { mayRecover: false, ...more });
+const PARENT = 'a'.repeat(12);
+const OF_PARENT = storage([{ ...A, clusterId: PARENT }], ['1-1-10-final']);
+
+/** The log of a cluster that was recovered so many minutes after the date of all backups. */
+function recovered(minutes: number) {
+  const recovery = { date: Date.UTC(2030, 0, 1, 0, minutes), keptDate: 0, keptRevision: 1 };
+  return {
+    log: log(99, withRecovery(`${'b'.repeat(32)}-${RECOVERED_SEED}-z.${PARENT}-0`, recovery)),
+  };
+}
 
 const ROWS: [string, Look | 'failed', Partial<Candidate>, string][] = [
   ['a disk without the storage', 'failed', disk(), 'resume'],
@@ -63,6 +74,15 @@ const ROWS: [string, Look | 'failed', Partial<Candidate>, string][] = [
     'wait two-clusters',
   ],
   ['a damaged record', storage([{}], ['1-1-10'], 20), as('sealed'), 'claim resume'],
+  ['a disk at a wrong address', LIVING, disk({ log: log(20, 'x') }), 'bypass'],
+  ["a person's recovery", OF_PARENT, as('sealed', recovered(1)), 'claim resume'],
+  [
+    'one that the majority has outlived',
+    OF_PARENT,
+    as('stopping', recovered(-1)),
+    'wait two-clusters',
+  ],
+  ['a cut-off disk', LIVING, { ...survivor, mayRecover: false }, 'wait owner'],
   ['the owner', LIVING, as('serving'), 'resume'],
   ['a restarted leader', LIVING, as('sealed'), 'claim resume'],
   ['one machine', storage([{ ...A, members: [] }], []), as('sealed'), 'resume'],

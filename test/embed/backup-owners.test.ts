@@ -49,7 +49,7 @@ cases.set('[AUTO-16] another secret fails, unless it overlaps or adopts', async 
   await assert.rejects(count('b'), { code: 'configuration-mismatch' });
   await assert.rejects(count('b', { secret: NEW, adopts: OLD }), /and not a secret/);
   assert.equal(await count('b', { secret: NEW, adopts }), 2);
-  await assert.rejects(count('c', { secret: OLD, adopts }), /whose secret this process lacks/);
+  await assert.rejects(count('c', { secret: OLD, adopts }), /shares no secret/);
   assert.equal(await count('c', { secret: [OLD, NEW] }), 3);
 });
 
@@ -141,7 +141,7 @@ cases.set('[AUTO-20] revert takes one machine back on its disk, and forth again'
   for (const _ of [2, 3]) await count('a', { secret: OLD });
   await assert.rejects(revert('absent.hfb.gz'), /has no such backup/);
   const { stdout } = await revert(first!.name);
-  await assert.rejects(count('b'), /whose secret this process lacks/);
+  await assert.rejects(count('b'), /shares no secret/);
   assert.equal(await count('a', { secret: OLD, create: false }), 2);
   await logs(/has chosen it: writes after it are given up/);
   await revert(/revert to (\S+)/.exec(stdout)![1]);
@@ -241,6 +241,19 @@ cases.set('[AUTO-17] a slow storage still keeps an old disk from serving', async
     storage[method] = (...given: unknown[]) => sleep(900).then(() => call(...given));
   }
   await assert.rejects(count('a', { backups: storage }), /is out of date/);
+});
+
+cases.set("[AUTO-4] [AUTO-16] a disk serves beside an unrelated cluster's backups", async (t) => {
+  const { count, service, saved, logs } = services(t, 'unrelated');
+  await count('own', { backups: undefined });
+  await count('other');
+  await assert.rejects(count('third', { secret: NEW }), /HOLDFAST_ADOPTS=0{16}/);
+  const before = await saved();
+  await using node = service('own');
+  await node.start();
+  assert.equal(await node.registry.increment('count'), 2);
+  await logs(/belongs to another cluster/);
+  assert.deepEqual(await saved(), before);
 });
 
 describe('owners of backups', { concurrency: 6 }, () => {
