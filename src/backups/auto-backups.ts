@@ -1,5 +1,5 @@
 /** The automatic backups of one process. They outlive the nodes that it starts and stops. */
-import { ageText, HoldfastError, messageOf, type BackupStatus } from '../base/index.ts';
+import { ageText, type BackupStatus, type HoldfastError } from '../base/index.ts';
 import type { LogStore } from '../log-store/index.ts';
 import type { Environment, NodeId } from '../node/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
@@ -8,7 +8,7 @@ import type { ReplicaBackups, StoredState, Verdict } from '../replica/index.ts';
 import { contextOf, dateOf, sleep, type BackupContext, type BackupSettings } from './context.ts';
 import type { WaitReason } from './gate.ts';
 import { Gatekeeper, type Outcome } from './gatekeeper.ts';
-import { outsiderError, waitText } from './messages.ts';
+import { outsiderError, unusableError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
 import { Restorer } from './restorer.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
@@ -25,6 +25,8 @@ const RETRY_MS = { last: 250, yielded: 2_000 };
 type Seal = 'open' | 'gated' | 'closing';
 
 export class AutoBackups implements ReplicaBackups {
+  /** Resolves after the first look: to an error if the storage breaks its contract. */
+  readonly checked: Promise<HoldfastError | undefined>;
   readonly #context: BackupContext;
   readonly #problems: Problems;
   readonly #gate: Gatekeeper;
@@ -52,7 +54,12 @@ export class AutoBackups implements ReplicaBackups {
     this.#restorer = new Restorer(this.#context, this.#gate, newMachine);
     this.#urgency = new Urgency(this.#context);
     // Wrong credentials are named now, and not when this process leads for the first time.
-    void this.#context.attempt('access', signal, () => this.#gate.watch.look(signal));
+    const first = this.#gate.watch.look(signal);
+    void this.#context.attempt('access', signal, () => first);
+    this.checked = first.then(
+      () => undefined,
+      (cause: unknown) => unusableError(storage.address, cause),
+    );
     this.#keepFollowing().catch(() => undefined);
   }
 
@@ -124,11 +131,8 @@ export class AutoBackups implements ReplicaBackups {
   ): Promise<Verdict> {
     const { address } = this.#context.storage;
     const waits = (reason: WaitReason, cause: unknown): void => {
-      // No wait would mend such a storage, and nothing can have been saved in it.
-      if (Object(cause).code === 'invalid-argument' && view().peers.agree && !view().log) {
-        const text = `cannot use the backups in ${address}: ${messageOf(cause)}`;
-        throw new HoldfastError('configuration-mismatch', text, { cause });
-      }
+      const error = view().log === undefined ? unusableError(address, cause) : undefined;
+      if (error !== undefined) throw error;
       onWait(waitText(address, reason, this.#gate.watch.last, cause));
     };
     const outcome = await this.#gate.pass({ view, waits }, signal);

@@ -105,10 +105,9 @@ function asOutdated(look: Look, own: Candidate, log: Log): Decision {
   const isDoubtful = recordOf(look, log) === undefined || look.records[0]!.start === '';
   const stays = !own.mayYield || node === 'stopping' || (isDoubtful && node === 'serving');
   if (stays) return wait('two-clusters');
-  if (isMisplaced(look, log) && !own.mayRecover) {
-    return node !== 'leaderless' && peers.running === 'none'
-      ? { type: 'bypass' }
-      : wait('election');
+  if (isMisplaced(look, log)) {
+    if (peers.running !== 'none') return wait('election');
+    return node === 'leaderless' ? wait('two-clusters') : { type: 'bypass' };
   }
   const mayServe = peers.running === 'own' || peers.running === 'unknown';
   return isDoubtful && mayServe ? wait('election') : yieldOf(look, own, log);
@@ -169,6 +168,7 @@ function toBegin(look: Look, own: Candidate): Decision {
 
 function obstacleOf(look: Look, own: Candidate): WaitReason | undefined {
   const { log, peers, mayCreate } = own;
+  if (peers.survivors.some((one) => isMisplaced(look, one.log))) return 'two-clusters';
   const survivors = peers.survivors.filter((one) => {
     return !isOutdated(look, one.log) && !isSavedFinally(look, one.log);
   });

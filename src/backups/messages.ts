@@ -15,6 +15,9 @@ export function waitText(
   if (reason === 'storage') {
     return `it must look for a backup in ${address} first: ${messageOf(failure)}`;
   }
+  if (reason === 'two-clusters') {
+    return `${address} has the backups of another cluster than the survivors'. ${TWO_CLUSTERS}`;
+  }
   if (reason !== 'owner') return '';
   return (
     `${address} belongs to a cluster on ${look?.records[0]?.host}, whose leader this process ` +
@@ -22,6 +25,13 @@ export function waitText(
     `${SILENCE_MS.empty / 1_000} s, as after a crash. If it still runs, check \`discover\` and ` +
     '`data`'
   );
+}
+
+/** Returns the error of a start, if no wait would mend this failure of the storage. */
+export function unusableError(address: string, cause: unknown): HoldfastError | undefined {
+  if (Object(cause).code !== 'invalid-argument') return undefined;
+  const text = `cannot use the backups in ${address}: ${messageOf(cause)}`;
+  return new HoldfastError('configuration-mismatch', text, { cause });
 }
 
 export function outsiderError(address: string, reason: Outsider, look: Look): HoldfastError {

@@ -59,10 +59,11 @@ export function isOutdated(look: Look, log: Log): boolean {
   return !replaces(log.clusterId, owner.clusterId) || look.backups[0]!.savedAt > recoveredAt;
 }
 
-/** Whether this outdated log has never had to do with the backups, as at a wrong address. */
+/** Whether the log has never had to do with the backups, as at a wrong address. */
 export function isMisplaced(look: Look, log: Log): boolean {
-  const isNamed = recordOf(look, log) !== undefined;
-  return !isNamed && isUnrelated(newestOwner(look)!.clusterId, log.clusterId);
+  const owner = newestOwner(look);
+  if (owner === undefined || recordOf(look, log) !== undefined) return false;
+  return isUnrelated(owner.clusterId, log.clusterId);
 }
 
 /** Whether the newest backup is of the log's own cluster, and goes beyond the log. */

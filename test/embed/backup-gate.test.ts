@@ -82,6 +82,13 @@ const ROWS: [string, Look | 'failed', Partial<Candidate>, string][] = [
     as('stopping', recovered(-1)),
     'wait two-clusters',
   ],
+  [
+    'a survivor at a wrong address',
+    STOPPED,
+    { ...survivor, log: log(20, 'x') },
+    'wait two-clusters',
+  ],
+  ['its replacement', STOPPED, other({ log: log(20, 'x') }), 'wait two-clusters'],
   ['a cut-off disk', LIVING, { ...survivor, mayRecover: false }, 'wait owner'],
   ['the owner', LIVING, as('serving'), 'resume'],
   ['a restarted leader', LIVING, as('sealed'), 'claim resume'],

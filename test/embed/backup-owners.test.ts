@@ -18,6 +18,7 @@ import { site, until } from './backup-site.ts';
 
 const [OLD, NEW] = ['3f9a1c7e5b2d8f406a1e9c3b7d5f2a80', '7c1d9e4a0b6f3825d7a94c1e8b2f6035'];
 const holdfast = (...words: string[]) => promisify(execFile)(process.execPath, [CLI, ...words]);
+const ENTRY = new URL('../../src/index.js', import.meta.url).href;
 const cases = new Map<string, (t: TestContext) => Promise<void>>();
 
 function services(t: TestContext, name: string) {
@@ -56,8 +57,7 @@ cases.set('[AUTO-16] another secret fails, unless it overlaps or adopts', async 
 cases.set("[AUTO-16] a laptop does not take a deployed service's backups", async (t) => {
   const { count, root, common } = services(t, 'laptop');
   await count('a');
-  const entry = new URL('../../src/index.js', import.meta.url).href;
-  const program = `import('${entry}').then(({ Holdfast }) => {
+  const program = `import('${ENTRY}').then(({ Holdfast }) => {
     const node = Holdfast.service('laptop');
     return node.start().then(() => node.stop());
   })`;
@@ -176,7 +176,10 @@ cases.set('[AUTO-5] a storage without conditional writes fails the first start',
   const { count, replica, root } = services(t, 'careless');
   const backups = Object.assign(new DirectoryStorage(root), { create: async () => true });
   await assert.rejects(count('a', { backups }), /has no conditional writes/);
-  await assert.rejects(replica(await freeRange(), { backups }), /has no conditional writes/);
+  const discover = await freeRange();
+  await assert.rejects(replica(discover, { backups }), /has no conditional writes/);
+  await replica(discover, { backups: undefined });
+  await assert.rejects(replica(discover, { backups }), /has no conditional writes/);
 });
 
 cases.set(
@@ -254,6 +257,24 @@ cases.set("[AUTO-4] [AUTO-16] a disk serves beside an unrelated cluster's backup
   assert.equal(await node.registry.increment('count'), 2);
   await logs(/belongs to another cluster/);
   assert.deepEqual(await saved(), before);
+});
+
+cases.set('[AUTO-6] a process that stops while it takes over saves the final backup', async (t) => {
+  const { service, saved, root, common } = services(t, 'heir');
+  const program = `import('${ENTRY}').then(({ Holdfast }) => Holdfast.service('heir').start())`;
+  const env = { HOLDFAST_BACKUPS: common.backups, HOLDFAST_DATA: join(root, 'a') };
+  const holder = execFile(process.execPath, ['-e', program], { env, timeout: 150_000 });
+  await until('its backup', async () => (await saved()).length > 0);
+  let onNode: (() => unknown) | undefined;
+  const state = () => (onNode?.(), {});
+  const hook = defineStateMachine({ name: 'hook', state, apply: () => undefined });
+  const heir = service('a', { machines: { hook } });
+  await heir.start();
+  onNode = () => heir.stop();
+  holder.kill('SIGKILL');
+  await until('the stop', () => heir.registry.get('a').catch(() => true));
+  assert.equal(await heir.stopped, undefined);
+  assert.equal((await saved())[0]!.isFinal, true);
 });
 
 describe('owners of backups', { concurrency: 6 }, () => {

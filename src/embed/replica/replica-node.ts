@@ -3,6 +3,7 @@
  * replica is a voter, a standby or a spare.
  */
 import { hostname } from 'node:os';
+import type { AutoBackups } from '../../backups/index.ts';
 import { HoldfastError, type StopPlan } from '../../base/index.ts';
 import { connectWith, routeOf } from '../../client/connect.ts';
 import type { Route } from '../../client/link/link.ts';
@@ -34,6 +35,8 @@ import { openAtOwnAddress } from './address-search.ts';
 import { ReplicaProcess } from './replica-process.ts';
 
 const LEADER_POLL_MS = 20;
+/** A storage that is away holds a start up for no longer. */
+const CHECK_STORAGE_MS = 1_000;
 const MAX_HOST_CHARS = 50;
 const RANDOM_CHARS = 8;
 
@@ -51,6 +54,7 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
   try {
     checkNotAborted(signal);
     const stored = await readStoredMember(idle, environment);
+    if (backups !== undefined && stored.log === undefined) await checkStorage(backups);
     const id = stored.id ?? newId(environment);
     const common = { ...given, id, peers: {}, listen: given.listen ?? '', ...(tls && { tls }) };
     // Open the HTTP port first: the probes must not depend on discovery.
@@ -83,6 +87,15 @@ export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { 
   } finally {
     ignoreAbort?.();
   }
+}
+
+/** Fails the rollout that adds an unusable storage, since no recovery would work with that. */
+async function checkStorage({ checked }: AutoBackups): Promise<void> {
+  const error = await new Promise<HoldfastError | undefined>((resolve) => {
+    const cancel = systemTimers.setTimer(CHECK_STORAGE_MS, () => resolve(undefined));
+    void checked.then(resolve).then(cancel);
+  });
+  if (error !== undefined) throw error;
 }
 
 /** Creates a replica id from the host name, which operators recognize, and a random suffix. */

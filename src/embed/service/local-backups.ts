@@ -1,11 +1,14 @@
 /** The last backup of the processes of one machine. */
 import type { AutoBackups } from '../../backups/index.ts';
 import { HoldfastError, SharedCall, STOP_STEP_MS } from '../../base/index.ts';
+import { onAbort } from '../../system/index.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { openSharedStore, type SharedStoreHost } from './shared-store.ts';
 
 /** Another process has taken the lock after this long, if there is one. */
 const TAKEOVER_MS = 300;
+/** How long a stop waits for a takeover that has begun. */
+const OPENING_MS = 4_000;
 
 /** `openSharedStore` for a process that saves a last backup if it ends as the holder. */
 export async function openWithBackups(
@@ -18,10 +21,26 @@ export async function openWithBackups(
     isHolder = node !== undefined;
     events.hosts(node);
   };
-  const opened = await openSharedStore(host, { ...events, hosts }).catch((error: unknown) => {
-    backups.close();
-    throw error;
-  });
+  let isOpen = false;
+  let hasTakenOverLate = false;
+  // The former holder has left the final backup to this process, so a stop lets the takeover end.
+  const startNode: SharedStoreHost['startNode'] = async (signal) => {
+    if (!isOpen) return await host.startNode(signal);
+    const late = new AbortController();
+    const ignoreAbort = onAbort(signal, () =>
+      host.environment.setTimer(OPENING_MS, () => late.abort()),
+    );
+    const node = await host.startNode(late.signal).finally(ignoreAbort);
+    hasTakenOverLate = signal.aborted && !late.signal.aborted;
+    return node;
+  };
+  const opened = await openSharedStore({ ...host, startNode }, { ...events, hosts }).catch(
+    (error: unknown) => {
+      backups.close();
+      throw error;
+    },
+  );
+  isOpen = true;
   let onFailed!: (why: HoldfastError | undefined) => void;
   const failed = new Promise<HoldfastError | undefined>((resolve) => (onFailed = resolve));
   void opened.failed?.then(onFailed);
@@ -29,7 +48,7 @@ export async function openWithBackups(
   const leave: OpenBackend['leave'] = async (plan) => {
     const wasHolder = isHolder;
     await opened.leave(plan);
-    if (wasHolder) await saveAfterStop(backups, host).catch(onFailed);
+    if (wasHolder || hasTakenOverLate) await saveAfterStop(backups, host).catch(onFailed);
     backups.close();
   };
   return {
