@@ -40,9 +40,10 @@ export function outsiderError(address: string, reason: Outsider, look: Look): Ho
   const own = 'give this one its own `backups` (HOLDFAST_BACKUPS)';
   const details = {
     secret:
-      `which shares no secret with this process. If that is another environment, ${own}. To replace a ` +
-      'secret, deploy OLD,NEW, then NEW,OLD, then NEW. If the old secret is lost, or there was ' +
-      `none, stop its cluster, and start once with HOLDFAST_ADOPTS=${secrets[0]} (the option \`adopts\`)`,
+      `which shares no secret with this process. If that is another environment, ${own}. To ` +
+      'replace a secret, deploy OLD,NEW, then NEW,OLD, then NEW. If the old secret is lost, or ' +
+      `there was none, stop its cluster, and start once with HOLDFAST_ADOPTS=${secrets[0]} ` +
+      '(the option `adopts`)',
     development:
       `and this process seems to run in development: ${own}, or none. If it is meant to take ` +
       'these backups over, set NODE_ENV=production',

@@ -10,7 +10,7 @@ import { checkPath } from '../system/typed-path.ts';
 import { secretIdentifiers } from '../wire/index.ts';
 import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
 import { onDemand } from './on-demand.ts';
-import { signOfProduction } from './service/variables.ts';
+import { signOfProduction } from './production.ts';
 
 /** Opens the storage at an address, without a request. */
 export async function storageAt(address: string): Promise<BackupStorage> {

@@ -9,11 +9,12 @@ import { projectData } from '../../log-store/lock/holder-file.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
 import { nodeCode } from '../node-loader.ts';
+import { signOfProduction } from '../production.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
 import { describeData, locationLog, storeForChecks } from './store-option.ts';
-import { isTest, signOfProduction } from './variables.ts';
+import { isTest } from './variables.ts';
 
 const ID = 'local';
 export const ANY_PORT = '127.0.0.1:0';

@@ -12,6 +12,7 @@ import { emptyRegistry, replayingInto } from '../../server/index.ts';
 import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { ServiceStore } from '../../stores/service-store.ts';
 import { openBackups } from '../open-backups.ts';
+import { signOfProduction } from '../production.ts';
 import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
@@ -20,7 +21,6 @@ import { openWithBackups } from './local-backups.ts';
 import { LocalStart } from './local-start.ts';
 import { notedRenewals, noteRenewal } from './renewal-notes.ts';
 import { openSharedStore, type SharedStoreHost, type StoreNode } from './shared-store.ts';
-import { signOfProduction } from './variables.ts';
 
 const EXPIRY = { polls: 400, pollMs: 5 };
 const HANDSHAKE_MS = 8_000;

@@ -1,6 +1,5 @@
 /** Reads from the environment variables what a service's options leave open. */
-import { existsSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { relative } from 'node:path';
 import { HoldfastError, parseAddresses, type LogLevel } from '../../base/index.ts';
 import type { StoreKind } from '../../log-store/data-directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
@@ -10,27 +9,12 @@ import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
 import type { Variables } from '../../settings/variable-names.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
-import { isLocalPreview } from '../vite.ts';
+import { signOfProduction } from '../production.ts';
 import type { ServiceOptions, ServiceStatus } from './api.ts';
 import { describeInstance } from './store-option.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 type Warn = (text: string) => void;
-
-/** A variable that each platform sets in the processes that it runs. */
-const PLATFORMS = {
-  KUBERNETES_SERVICE_HOST: 'Kubernetes',
-  ECS_CONTAINER_METADATA_URI_V4: 'Amazon ECS',
-  ECS_CONTAINER_METADATA_URI: 'Amazon ECS',
-  AWS_LAMBDA_FUNCTION_NAME: 'AWS Lambda',
-  K_SERVICE: 'Cloud Run',
-  CLOUD_RUN_JOB: 'Cloud Run',
-  FLY_MACHINE_ID: 'Fly.io',
-  RENDER_SERVICE_ID: 'Render',
-  RAILWAY_REPLICA_ID: 'Railway',
-  DYNO: 'Heroku',
-  VERCEL_REGION: 'Vercel',
-};
 
 /** Without `log`, a node prints only warnings and errors, whatever its level is. */
 function print(level: LogLevel, line: string): void {
@@ -109,15 +93,6 @@ function modeOf(
   return where === 'local' ? 'local' : 'replica';
 }
 
-/** Returns what shows that this process runs in production, if anything does. */
-export function signOfProduction(variables: Variables): string | undefined {
-  const [variable, platform] = Object.entries(PLATFORMS).find(([one]) => variables[one]) ?? [];
-  if (variable !== undefined) return `on ${platform} (${variable} is set)`;
-  if (isLocalPreview()) return undefined;
-  if (!variables['NODE_ENV'] && isBuiltSvelteKit()) return 'from a build of SvelteKit';
-  return variables['NODE_ENV']?.trim() === 'production' ? 'with NODE_ENV=production' : undefined;
-}
-
 /** Whether a framework runs the program's modules only to build them. */
 export function isBuild(variables: Variables): boolean {
   return variables['NEXT_PHASE'] === 'phase-production-build' || !!variables['SVELTEKIT_FORK'];
@@ -127,13 +102,6 @@ export function isBuild(variables: Variables): boolean {
 export function isTest(variables: Variables): boolean {
   const isTestFile = /(\b|_)(test|spec)s?\b/.test(relative('.', process.argv[1] ?? '.'));
   return variables['NODE_ENV'] === 'test' || (!!variables['NODE_TEST_CONTEXT'] && isTestFile);
-}
-
-/** The server that SvelteKit's adapter builds sets no NODE_ENV. */
-function isBuiltSvelteKit(): boolean {
-  const main = process.argv[1] ?? '.';
-  const folder = basename(main) === 'index.js' ? join(main, '..') : main;
-  return ['handler.js', 'client/_app'].every((name) => existsSync(join(folder, name)));
 }
 
 function checkDevelopment(variables: Variables): void {
