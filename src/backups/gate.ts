@@ -18,7 +18,7 @@ import {
 
 /** A mark stands for this much silence, which one process has watched without a failed call. */
 export const STEP_MS = 5_000;
-/** Who has more to keep claims sooner. */
+/** The owner's silence before a claim. It is shorter for a process with more data to keep. */
 export const SILENCE_MS = { leader: 20_000, survivor: 25_000, empty: 30_000 } as const;
 /** A living owner's record changes sooner. */
 const LIVING_MS = 15_000;

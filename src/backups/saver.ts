@@ -74,7 +74,8 @@ export class Saver {
         this.#thinsAtMs = isThinned ? Infinity : environment.now() + everyMs;
       }
       await urgency.pause(Math.min(CHECK_MS, everyMs), signal);
-      const [epoch, { isUrgent }] = [this.#epoch(), urgency];
+      const epoch = this.#epoch();
+      const { isUrgent } = urgency;
       const isSaved = this.#last?.index === this.#source.node.appliedIndex;
       this.#unsavedSince = isSaved ? undefined : (this.#unsavedSince ?? dateOf(this.#context));
       // An upload whose response was lost is no longer a problem.
@@ -108,7 +109,8 @@ export class Saver {
       if (registry.isSuspect && !isFinal) {
         throw new HoldfastError('wrong-version', 'a state machine has diverged on the leader');
       }
-      const [savedAt, rightsAt] = [dateOf(this.#context), this.#rightsAt];
+      const savedAt = dateOf(this.#context);
+      const rightsAt = this.#rightsAt;
       const file = { savedAt, epoch, term: logOf(this.#source).term, index, isFinal };
       const name = backupName(file);
       await this.#orMakeRoom(upload(this.#context, name, state, signal), epoch, signal);

@@ -5,7 +5,8 @@ import { KIB, MIB } from '../base/index.ts';
 const SMALL = { bytes: 4 * MIB, everyMs: 8_000 };
 export const DEFAULT_EVERY_MS = 60_000;
 /** Backups take at most this share of the time, and this much of the network on average. */
-const [MAX_SHARE, MAX_BYTES_PER_MS] = [1 / 20, KIB];
+const MAX_SHARE = 1 / 20;
+const MAX_BYTES_PER_MS = KIB;
 const MAX_PAUSE_MS = 3_600_000;
 const RETRY_MS = 10_000;
 /** The same for a stop, in which a kill may come at any moment. */

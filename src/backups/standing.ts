@@ -50,7 +50,8 @@ export function newestOwner({ records, backups: [newest] }: Look): OwnerRecord |
 
 /** Whether a later epoch than the log's has a backup. */
 export function isOutdated(look: Look, log: Log): boolean {
-  const [own, owner] = [recordOf(look, log), newestOwner(look)];
+  const own = recordOf(look, log);
+  const owner = newestOwner(look);
   if (owner === undefined) return false;
   if (own !== undefined) return owner.epoch > own.epoch;
   // A cluster that a person has restored or recovered has no record yet. A backup after the

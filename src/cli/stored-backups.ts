@@ -42,7 +42,8 @@ export async function findBackup(given: string): Promise<[BackupSource, BackupRe
   if (folder && file) return [read(await storageAt(folder), file)];
   const isDirectory = (await stat(given).catch(() => undefined))?.isDirectory();
   if (!isDirectory && !given.startsWith('s3://')) return [given];
-  const [storage, { backups }] = [await storageAt(given), await catalogAt(given)];
+  const storage = await storageAt(given);
+  const { backups } = await catalogAt(given);
   for (const { name } of backups) {
     try {
       const report = await inspectBackup(read(storage, name));

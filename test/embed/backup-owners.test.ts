@@ -1,4 +1,4 @@
-/** Who may take a storage of backups, from the side of programs and commands. */
+/** Tests which programs and commands may take a storage of backups. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { chownSync, cpSync, readFileSync, statSync } from 'node:fs';

@@ -11,7 +11,7 @@ import { formatAddress, isLoopback, lookupHost, parseAddress } from '../../wire/
 const FIRST_MS = 2_000;
 const AGAIN_MS = 5_000;
 const CONNECT_MS = 2_000;
-/** Of the listed addresses, and of the recorded ones. */
+/** A search tries at most this many listed addresses, and as many recorded ones. */
 const MAX_TRIED = 5;
 
 export class RouteSearch {

@@ -14,7 +14,8 @@ import { restoreForReplica } from '../restore.ts';
 
 /** A shorter downtime is a takeover, in which the cluster has not ceased to serve. */
 const TAKEOVER_MS = 500;
-const [FIRST_WARNING_MS, NEXT_WARNING_MS] = [3_000, 30_000];
+const FIRST_WARNING_MS = 3_000;
+const NEXT_WARNING_MS = 30_000;
 
 interface LocalOptions extends StoreOwner {
   /** The data directory. */
