@@ -225,6 +225,7 @@ const LONG = [
   'test/runner/ci-script.test.ts',
   'test/runner/time-limit.test.ts',
   'test/server/login-clients.test.ts',
+  'test/service/containers.test.ts',
   'test/service/one-machine.test.ts',
   'test/service/runbooks.test.ts',
   'test/service/scripts.test.ts',

@@ -73,7 +73,7 @@ async function lockStore({ machine, thread, pid }: ProcessParts): Promise<StoreL
   // The real lock tolerates a failure to remove the stale address.
   if (machine.dice.chance(0.8)) machine.holder = undefined;
   return {
-    publish: (node) => {
+    publish: async (node) => {
       const { clusterId, level } = node.status();
       if (level?.level !== NEWEST_LEVEL) {
         machine.violations.report('dates-run', `${thread.name} serves at a level without jobs`);

@@ -80,7 +80,10 @@ interface GlobalFlags extends TlsFlags {
  * HOLDFAST_ENDPOINTS overrides HOLDFAST_DISCOVER, which may have been set only for `serve`. With
  * neither, a service that runs in this project comes before the default endpoints.
  */
-function discoverOf(command: Command, { discover }: GlobalFlags): Discover | undefined {
+async function discoverOf(
+  command: Command,
+  { discover }: GlobalFlags,
+): Promise<Discover | undefined> {
   const hasEndpoints = command.getOptionValueSourceWithGlobals('endpoints') === 'cli';
   if (discover !== undefined && hasEndpoints) {
     throw usageError('--endpoints and --discover are two ways to find nodes: give one of them');
@@ -89,11 +92,11 @@ function discoverOf(command: Command, { discover }: GlobalFlags): Discover | und
   if (discover === undefined && isOverridden) return undefined;
   const where = discover ?? (process.env['HOLDFAST_DISCOVER'] || undefined);
   const isLocal = where === 'local';
-  return where === undefined || isLocal ? projectService(isLocal) : parseDiscover(where);
+  return where === undefined || isLocal ? await projectService(isLocal) : parseDiscover(where);
 }
 
 async function globalOptions(command: Command, flags: GlobalFlags): Promise<GlobalOptions> {
-  const discover = discoverOf(command, flags);
+  const discover = await discoverOf(command, flags);
   const format = parseFormat(flags.writeOut);
   const timeoutMs = durationOption('--timeout', flags.timeout);
   if (discover !== undefined) {

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
+import type { Discover } from '../client/index.ts';
 import { namesIn } from '../log-store/directory.ts';
 import { holderFolder, projectData, readHolder } from '../log-store/lock/holder-file.ts';
 import { usageError } from './exit.ts';
@@ -11,14 +12,15 @@ import { pathInVariable } from './paths.ts';
  * Returns a function that lists the node's address, which changes with the process that runs it.
  * @param isRequired whether to fail without a running service, instead of returning undefined
  */
-export function projectService(isRequired: boolean): (() => string[]) | undefined {
+export async function projectService(isRequired: boolean): Promise<Discover | undefined> {
   const given = pathInVariable('HOLDFAST_DATA');
   const root = given || projectData();
   const inProject = given ? [] : namesIn(root);
   const all = [root, ...inProject.map((name) => join(root, name))].filter((data) =>
     existsSync(holderFolder(data)),
   );
-  const running = all.filter((data) => addressesIn(data).length > 0);
+  const addresses = await Promise.all(all.map(addressesIn));
+  const running = all.filter((_, i) => addresses[i]!.length > 0);
   if (running.length === 1) return () => addressesIn(running[0]!);
   if (running.length > 1) {
     throw usageError(`several services run here: set HOLDFAST_DATA to ${running.join(' or ')}`);
@@ -30,13 +32,9 @@ export function projectService(isRequired: boolean): (() => string[]) | undefine
   return undefined;
 }
 
-function addressesIn(data: string): string[] {
+async function addressesIn(data: string): Promise<string[]> {
   const holder = readHolder(data);
   if (holder === undefined) return [];
-  try {
-    process.kill(holder.pid, 0);
-  } catch (error) {
-    if (Object(error).code === 'ESRCH') return [];
-  }
-  return [holder.address];
+  const { routeToHolder } = await import('../embed/service/holder-socket.ts');
+  return (await routeToHolder(data, holder)) ? [holder.address] : [];
 }

@@ -284,6 +284,7 @@ export function endpointsOf(
   settings: ConnectSettings,
   pin: ClusterPin | undefined,
   timeoutMs: number,
+  socketPath?: string,
 ): OpenEndpoint {
   const credentials = credentialsOf(settings.login);
   const shared = {
@@ -293,7 +294,7 @@ export function endpointsOf(
     environment: settings.environment ?? systemClientEnvironment,
     program: programNamed(settings.registry.name, systemClientEnvironment),
   };
-  const open = tcpEndpoints({ ...shared, tls: settings.tls });
+  const open = tcpEndpoints({ ...shared, tls: settings.tls, socketPath });
   return credentials === undefined ? open : withLogin(open, credentials);
 }
 

@@ -39,3 +39,4 @@ export {
 export * from './secret.ts';
 export * from './secure-context.ts';
 export * from './self-handshake.ts';
+export * from './socket-path.ts';

@@ -1,12 +1,14 @@
 import { connect as connectTcp, isIP, type LookupFunction, type Socket } from 'node:net';
+import type { NetConnectOpts } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { isTls } from './certificate-fault.ts';
-import type { HostAndPort } from './address.ts';
+import { formatAddress, type HostAndPort } from './address.ts';
 import { lookupHost } from './host-lookup.ts';
 import type { TlsInput } from './pem.ts';
 import { SECRET_HOST } from './secret-certificates.ts';
 import { isOfSecret, SAME_SECRET } from './secret.ts';
 import { secureOptions } from './secure-context.ts';
+import { withShortPath } from './socket-path.ts';
 
 /** After this much silence the operating system sends TCP keepalive probes. */
 export const KEEP_ALIVE_DELAY_MS = 10_000;
@@ -22,6 +24,21 @@ const EACH_ADDRESS = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 5
 /** The sockets that wait for the addresses of their host. */
 const resolving = new WeakSet<Socket>();
 
+export interface DialTarget extends HostAndPort {
+  /** A Unix socket that leads to this address, which is in another network. */
+  readonly socketPath?: string | undefined;
+}
+
+const routes = new Map<string, string | undefined>();
+
+/**
+ * Sets the `socketPath` of an address for the whole process. That suits only a command, which uses
+ * one cluster.
+ */
+export function routeThroughSocket(address: string, socketPath: string | undefined): void {
+  routes.set(address, socketPath);
+}
+
 /**
  * Begins to connect to a node; `tls` undefined for plain TCP. Use the socket only after
  * `whenOpen`, which completes the check of the certificate.
@@ -30,11 +47,12 @@ const resolving = new WeakSet<Socket>();
  * accepts TCP, and gives all but the last little time, so retries must vary the order.
  */
 export function openSocket(
-  { host, port }: HostAndPort,
+  target: DialTarget,
   tls: TlsInput | undefined,
   servername?: string,
   attempt: number = 0,
 ): Socket {
+  const { host, port, socketPath = routes.get(formatAddress(target)) } = target;
   const lookup: LookupFunction = (_host, _options, reply) => {
     const addresses = lookupHost(host).finally(() => resolving.delete(socket));
     addresses.then(
@@ -46,16 +64,19 @@ export function openSocket(
       (error: NodeJS.ErrnoException) => reply(error, []),
     );
   };
-  const target = { host, port, lookup, ...EACH_ADDRESS };
   // Set `rejectUnauthorized` explicitly, so that the environment variable
   // NODE_TLS_REJECT_UNAUTHORIZED cannot disable the certificate check.
   const rejectUnauthorized = !isOfSecret(tls);
-  const socket: Socket =
+  const connect = (where: NetConnectOpts): Socket =>
     tls === undefined
-      ? connectTcp(target)
-      : connectTls({ ...secureOptions(tls), ...target, servername, rejectUnauthorized });
+      ? connectTcp(where)
+      : connectTls({ ...secureOptions(tls), ...where, host, servername, rejectUnauthorized });
+  const socket =
+    socketPath === undefined
+      ? connect({ host, port, lookup, ...EACH_ADDRESS })
+      : withShortPath(socketPath, (path) => connect({ path }));
   if (isTls(socket)) explainSecrets(socket, isOfSecret(tls));
-  if (isIP(host) === 0) resolving.add(socket);
+  if (socketPath === undefined && isIP(host) === 0) resolving.add(socket);
   // Set both on the socket, because `tls.connect` ignores them as options in Node.js 20 and 22.
   // Nagle's algorithm is off, since it delays a small message until the previous one is
   // acknowledged.

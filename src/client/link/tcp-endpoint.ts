@@ -19,13 +19,13 @@ import {
   type ClientProgram,
   type ClientWelcome,
   decodeClientWelcome,
+  type DialTarget,
   encodeClientHello,
   ENDED_EARLY,
   formatAddress,
   type Frame,
   FrameKind,
   FrameWriter,
-  type HostAndPort,
   offerHello,
   type HelloResult,
   openSocket,
@@ -69,6 +69,8 @@ export interface TcpEndpointOptions {
   readonly program?: ClientProgram | undefined;
   /** TLS settings, read for each connection since they may be renewed; undefined for plain TCP. */
   readonly tls: ClientTls | undefined;
+  /** See `DialTarget`. */
+  readonly socketPath?: string | undefined;
 }
 
 type Accepted = Extract<HelloResult, { type: 'accepted' }>;
@@ -116,10 +118,10 @@ class TcpEndpoint implements Channel {
    * @param version the highest protocol version to offer
    */
   #dial(version: number): Socket | undefined {
-    const { tls } = this.#options;
+    const { tls, socketPath } = this.#options;
     let socket: Socket;
     try {
-      socket = open(parseAddress(this.#address), tls, this.#attempt);
+      socket = open({ ...parseAddress(this.#address), socketPath }, tls, this.#attempt);
     } catch (error) {
       // The address may be malformed: it can come from a node's redirect instead of the options.
       this.#end(error instanceof Error ? error.message : String(error));
@@ -301,7 +303,7 @@ class TcpEndpoint implements Channel {
   }
 }
 
-function open(target: HostAndPort, tls: ClientTls | undefined, attempt: number): Socket {
+function open(target: DialTarget, tls: ClientTls | undefined, attempt: number): Socket {
   // An IP address is not allowed as a server name.
   const hostName = isIP(target.host) === 0 ? target.host : undefined;
   return openSocket(target, tls, tls?.serverName ?? hostName, attempt);

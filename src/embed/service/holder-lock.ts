@@ -1,17 +1,21 @@
 /** The lock of a shared store in the file system, and what one holder leaves for the next. */
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { makeDirectory } from '../../log-store/directory.ts';
-import { lockDirectory } from '../../log-store/index.ts';
+import { lockDirectory, type DirectoryLock } from '../../log-store/index.ts';
 import {
   holderFolder,
+  holderSocket,
   readHolder,
   writeHolder,
   type Holder,
 } from '../../log-store/lock/holder-file.ts';
 import type { ServerHooks } from '../../server/index.ts';
 import { dateNow } from '../../system/index.ts';
+import { parseAddress } from '../../wire/index.ts';
+import { serveSocket } from './holder-socket.ts';
 import type { StoreLock } from './shared-store.ts';
 
 type Downtime = NonNullable<ServerHooks['downtime']>;
@@ -25,15 +29,26 @@ export class HolderLock {
   sessionsLeft: (() => Downtime['sessions']) | undefined;
   readonly #data: string;
   readonly #service: Pick<Holder, 'name' | 'hasSecret'>;
+  readonly #listen: string;
 
-  constructor(data: string, service: Pick<Holder, 'name' | 'hasSecret'>) {
+  constructor(data: string, service: Pick<Holder, 'name' | 'hasSecret'>, listen: string) {
     this.#data = data;
     this.#service = service;
+    this.#listen = listen;
   }
 
   /** Resolves to undefined if another process has the lock. */
   async take(): Promise<StoreLock | undefined> {
-    const [data, folder] = [this.#data, holderFolder(this.#data)];
+    try {
+      return await this.#take();
+    } catch (error) {
+      throw withOwner(this.#data, error as Error);
+    }
+  }
+
+  async #take(): Promise<StoreLock | undefined> {
+    const data = this.#data;
+    const folder = holderFolder(data);
     makeDirectory(folder);
     const heartbeatAt = this.#heartbeatAt();
     const lock = await lockDirectory(folder).catch((error: HoldfastError) => {
@@ -54,12 +69,23 @@ export class HolderLock {
         ? undefined
         : { date: heartbeatAt + HEARTBEAT_MARGIN_MS, sessions: [] },
     );
+    return this.#held(lock);
+  }
+
+  #held(lock: DirectoryLock): StoreLock {
+    let socket: Server | undefined;
     return {
-      publish: (node) => {
+      publish: async (node) => {
+        // Without a kernel lock, two containers can take the lock at the same moment.
+        const loss = lock.lost();
+        if (loss !== undefined) throw loss;
         const { address, clusterId } = node.status();
-        writeHolder(data, { ...this.#service, address, clusterId });
+        const { host, port } = parseAddress(this.#listen);
+        socket = await serveSocket(this.#data, { host, port: port || parseAddress(address).port });
+        writeHolder(this.#data, { ...this.#service, address, clusterId });
       },
       release: () => {
+        socket?.close();
         const sessions = this.sessionsLeft?.();
         if (lock.lost() === undefined) this.#withdraw(sessions && { date: dateNow(), sessions });
         this.sessionsLeft = undefined;
@@ -110,6 +136,7 @@ export class HolderLock {
   #withdraw(stop: Stop | undefined): void {
     try {
       writeHolder(this.#data, undefined);
+      rmSync(holderSocket(this.#data), { force: true });
       if (stop !== undefined) writeFileSync(this.#file('stopped'), JSON.stringify(stop));
     } catch {
       // An address that is left costs the others a failed connection.
@@ -119,4 +146,16 @@ export class HolderLock {
   #file(name: string): string {
     return join(holderFolder(this.#data), name);
   }
+}
+
+/** The images of two containers often have different users. */
+function withOwner(data: string, error: Error): Error {
+  if (Object(error.cause ?? error).code !== 'EACCES') return error;
+  const folder = [holderFolder(data), data].find((path) => existsSync(path));
+  if (folder === undefined) return error;
+  const { uid } = statSync(folder);
+  if (uid === (process.getuid?.() ?? uid)) return error;
+  const remedy = 'run all processes of the service as one user, and give the folder to that user';
+  const text = `cannot use ${data}, which belongs to user ${uid}: ${remedy}`;
+  return new HoldfastError('data-directory', text, { cause: error });
 }

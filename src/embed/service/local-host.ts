@@ -16,6 +16,7 @@ import { signOfProduction } from '../production.ts';
 import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
+import { obstacleTo, socketTo } from './holder-socket.ts';
 import { backgroundEnvironment } from './lifetime.ts';
 import { openWithBackups } from './local-backups.ts';
 import { LocalStart } from './local-start.ts';
@@ -30,6 +31,7 @@ interface Local {
   readonly stores: Pick<ServiceStore, 'check' | 'prepare' | 'reportPendingMove'>;
   readonly setup: Omit<RegistryNodeSetup, 'store'> & {
     clusterName: string;
+    listen: string;
     data?: string | undefined;
     restore?: string | undefined;
   };
@@ -43,7 +45,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const { path, setup, stores, resolved, client, log } = local;
   const environment = systemEnvironment(log, true);
   const service = { name: setup.clusterName, hasSecret: setup.secret !== undefined };
-  const lock = new HolderLock(path, service);
+  const lock = new HolderLock(path, service, setup.listen);
   // A script may use a running holder, although it could not open the store itself.
   if (events.isServer === true) await stores.check(lock.servedUntil());
   const backups = await openBackups(setup, resolved, environment, setup.data === undefined);
@@ -60,8 +62,12 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     renewOffline: (sessions, ttlMs) => lock.isStalled && noteRenewal(path, sessions, ttlMs),
     holder: () => readHolder(path),
     lacks: (status) => lacks(resolved, status),
-    dial: ({ address, clusterId }, listener) =>
-      endpointsOf(client, new ClusterPin(clusterId), HANDSHAKE_MS)(address, listener),
+    obstacleTo: (holder) => obstacleTo(path, holder),
+    dial(holder, listener) {
+      const pin = new ClusterPin(holder.clusterId);
+      const open = endpointsOf(client, pin, HANDSHAKE_MS, socketTo(path, holder));
+      return open(holder.address, listener);
+    },
     async startNode(signal) {
       const store = await stores.prepare(lock.servedUntil());
       const downtime = lock.downtime();
@@ -85,7 +91,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const opened = await (backups
     ? openWithBackups(host, events, backups)
     : openSharedStore(host, events));
-  if (events.isServer === true && readHolder(path)?.pid !== process.pid) stores.reportPendingMove();
+  if (events.isServer === true && running === undefined) stores.reportPendingMove();
   return opened;
 }
 

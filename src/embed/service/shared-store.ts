@@ -19,7 +19,7 @@ export type StoreNode = HostedNode & Pick<StartedRegistry, 'raiseLevel'>;
 
 export interface StoreLock {
   /** Publishes the node's address to the other processes. */
-  publish(node: HostedNode): void;
+  publish(node: HostedNode): Promise<void>;
   release(): Promise<void>;
 }
 
@@ -41,6 +41,8 @@ export interface SharedStoreHost {
   readonly startNode: (signal: AbortSignal) => Promise<StoreNode>;
   readonly renewOffline?: Link['renewOffline'];
   readonly holder: () => Holder | undefined;
+  /** Names what may keep this process from reaching a holder that works, if anything. */
+  readonly obstacleTo?: (holder: Holder) => string | undefined;
   /** Connects to the holder, if the node at its address belongs to its cluster. */
   readonly dial: (holder: Holder, events: EndpointEvents) => Channel;
 }
@@ -168,7 +170,7 @@ class SharedStore implements OpenBackend {
       // If the store's first holder ended before it led, jobs would wait for `levelDelayMs`.
       const level = node.status().level?.level ?? FIRST_LEVEL;
       if (!supports(level, 'jobs')) await node.raiseLevel({ timeout: '1m' });
-      lock.publish(node);
+      await lock.publish(node);
       this.#events.hosts(node);
       onServing();
       const why = await node.stopped;
@@ -248,7 +250,7 @@ class SharedStore implements OpenBackend {
       ? `process ${holder.pid} on ${holder.host} holds ${this.#host.path}, and does not respond`
       : `another process is still opening ${this.#host.path}`;
     const causes = holder
-      ? 'Is it blocked, or paused at a breakpoint? Containers need replicas'
+      ? (this.#host.obstacleTo?.(holder) ?? 'Is it blocked, or paused at a breakpoint?')
       : 'It may be loading or moving much data, or be paused';
     this.#host.log('warn', `${fact}, so calls wait. ${causes}`);
   }

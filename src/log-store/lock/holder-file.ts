@@ -7,6 +7,7 @@ import { hostname } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { renameSync } from '../../system/rename.ts';
 import { SERVICE_FILES } from '../data-directory.ts';
+import { NETWORK } from './network-id.ts';
 
 export interface Holder {
   readonly name: string;
@@ -15,6 +16,8 @@ export interface Holder {
   readonly hasSecret?: boolean;
   readonly pid: number;
   readonly host: string;
+  /** The holder's `NETWORK`. Release 0.6.0 writes none. */
+  readonly network?: string;
 }
 
 /**
@@ -40,6 +43,11 @@ export function holderFolder(data: string): string {
   return join(data, SERVICE_FILES.holder);
 }
 
+/** Returns the path of the Unix socket at which other containers reach the holder. */
+export function holderSocket(data: string): string {
+  return join(holderFolder(data), 'socket');
+}
+
 const fileOf = (data: string): string => join(holderFolder(data), 'address');
 const inodeOf = (data: string): string => String(statSync(data, { bigint: true }).ino);
 
@@ -58,7 +66,7 @@ export function readHolder(data: string): Holder | undefined {
 export function writeHolder(data: string, holder: Omit<Holder, 'pid' | 'host'> | undefined): void {
   const file = fileOf(data);
   if (holder === undefined) return rmSync(file, { force: true });
-  const own = { pid: process.pid, host: hostname(), inode: inodeOf(data) };
+  const own = { pid: process.pid, host: hostname(), network: NETWORK, inode: inodeOf(data) };
   writeFileSync(`${file}.new`, JSON.stringify({ ...holder, ...own }));
   renameSync(`${file}.new`, file);
 }

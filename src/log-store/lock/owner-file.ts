@@ -14,17 +14,16 @@ import {
   futimesSync,
   openSync,
   readFileSync,
-  readlinkSync,
   renameSync,
   rmSync,
   statfsSync,
   statSync,
   writeSync,
 } from 'node:fs';
-import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { dataDirectoryError } from '../directory.ts';
+import { NETWORK } from './network-id.ts';
 
 /** Captured at load time, since test frameworks replace the global timers with fakes. */
 const { clearInterval, setInterval, setTimeout } = globalThis;
@@ -34,25 +33,6 @@ const TOUCH_MS = 250;
 const SILENT_MS = 2_000;
 const POLL_INTERVAL_MS = 50;
 const COUNT_DIGITS = 12;
-
-/**
- * Returns an id for the scope in which this process's name lock is visible: the boot, the network
- * namespace, and the form of the socket name (`padded`). If two processes have the same id, a free
- * name proves that the other has ended. Releases before 0.4.0 record no form, since theirs depends
- * on the version of Node.js, so their id never matches.
- */
-function ownNetwork(): string {
-  try {
-    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-    return `${boot} ${readlinkSync('/proc/self/ns/net')} padded`;
-  } catch {
-    // On Windows, all processes of a machine see the same name locks. On Linux the network
-    // namespace could not be read, so return an id that matches no other.
-    return process.platform === 'linux' ? randomUUID() : `${process.platform} ${hostname()}`;
-  }
-}
-
-const NETWORK = ownNetwork();
 
 /**
  * Local file systems of Linux, by their numbers in statfs(2): ext, XFS, Btrfs, tmpfs, F2FS, ZFS,

@@ -1,5 +1,5 @@
 /** The folder of a service on one machine and its storage of backups, after a stop and a crash. */
-import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Holdfast, PermanentError } from 'holdfast';
 import { claimAddresses } from '../addresses.mjs';
@@ -17,11 +17,12 @@ const JOB_FIELDS = ['id', 'state', 'data', 'attempt', 'due', 'error', 'stack', '
 const jsonIn = (folder, file) => JSON.parse(readFileSync(join(folder, file), 'utf8'));
 const ownersIn = (folder) =>
   readdirSync(join(folder, 'backups')).filter((name) => name.startsWith('owner'));
+const isCopyable = (path) => !statSync(path).isSocket();
 const holderOf = async ({ registry }, lock) => (await registry.lockQueue(lock))[0]?.token;
 
 /** Keeps the dates of files, since that of a lock is its holder's last heartbeat. */
 function copy(from, to) {
-  cpSync(from, to, { recursive: true, preserveTimestamps: true });
+  cpSync(from, to, { recursive: true, preserveTimestamps: true, filter: isCopyable });
   return to;
 }
 

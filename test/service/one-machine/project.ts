@@ -45,9 +45,13 @@ export class Project implements AsyncDisposable {
 
   /** Starts Node.js in the project, or in a folder of it. */
   start(args: string[] = [this.program], variables: NodeJS.ProcessEnv = {}, folder = ''): Child {
+    return this.spawn([process.execPath, ...args], variables, folder);
+  }
+
+  spawn([command, ...args]: string[], variables: NodeJS.ProcessEnv = {}, folder = ''): Child {
     const closed = this.#secret && { HOLDFAST_SECRET: this.#secret, HOLDFAST_DISCOVER: 'local' };
     const env = { PATH: process.env['PATH'], ...closed, ...variables };
-    const started = spawn(process.execPath, args, { cwd: join(this.path, folder), env });
+    const started = spawn(command!, args, { cwd: join(this.path, folder), env });
     const child: Child = {
       pid: started.pid!,
       ended: once(started, 'close').then(([code, signal]) => code ?? signal),
