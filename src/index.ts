@@ -56,7 +56,7 @@ export {
   type StateMachine,
   type StateVerification,
 } from './node/index.ts';
-export type { StateEntry } from './base/index.ts';
+export type { LogFields, Logger, StateEntry } from './base/index.ts';
 export { defaultLimits, type RegistryLimits } from './registry/index.ts';
 
 /*

@@ -320,6 +320,7 @@ class ClusterClient implements NodeBoundClient {
   constructor(settings: ConnectSettings) {
     this.#settings = settings;
     const { clusterId, clusterName, followsRestores = false } = settings;
+    const { registry, environment = systemClientEnvironment } = settings;
     const pin = new ClusterPin(clusterId, followsRestores ? clusterName : undefined);
     pin.followsReplicas = settings.followsReplicas === true;
     const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MAX_TIMEOUT_FACTOR);
@@ -334,7 +335,7 @@ class ClusterClient implements NodeBoundClient {
       endpoints: this.#endpoints,
       open,
       pin,
-      environment: settings.environment ?? systemClientEnvironment,
+      environment,
       followLeader: true,
       maxInFlight: settings.registry.maxInFlight,
       connectTimeoutMs: connectTimeoutMs(settings),
@@ -346,8 +347,7 @@ class ClusterClient implements NodeBoundClient {
       connectTimeoutMs: MAX_CONNECT_TIMEOUT_MS,
       silenceMs: SILENCE_MS,
     });
-    const { registry } = settings;
-    this.registry = new RegistryClient(this.#link, systemClientEnvironment, registry, members);
+    this.registry = new RegistryClient(this.#link, environment, registry, members);
     this.#replicas = new ReplicaRepair(this.registry, members, registry);
   }
 

@@ -176,9 +176,10 @@ export abstract class ClientNode implements HoldfastNode {
       const addresses = members().map(({ address }) => address);
       return Promise.resolve([...new Set([this.address, ...addresses])]);
     };
-    const { connect } = this.#parts.environment;
+    const { connect, client: environment } = this.#parts.environment;
     const client = connect({
       ...settings,
+      environment,
       endpoints: [],
       discovery,
       login: {},

@@ -398,7 +398,7 @@ export interface CheckedOptions {
  */
 function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   let resolved: Pick<ResolvedOptions, keyof CheckedOptions>;
-  const log = typeof options?.log === 'function' ? new NodeLogger({ log: options.log }) : undefined;
+  const log = options?.log ? new NodeLogger({ log: options.log }) : undefined;
   if (isReplica('Holdfast.check', options)) {
     resolved = { ...resolveDiscovery(options).node, address: options.advertise ?? '' };
     replicaTls(options, log);

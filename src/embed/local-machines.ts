@@ -1,7 +1,7 @@
 /** Gives access to users' state machines in a node, for calls that only its process can serve. */
 import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
-import { HoldfastError, STOP_STEP_MS } from '../base/index.ts';
+import { HoldfastError, STOP_STEP_MS, type LogFields } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { MAX_TIMER_MS, type TimerSource } from '../system/index.ts';
@@ -27,7 +27,7 @@ export interface LocalMachine {
    */
   readonly beforeStop: (finish: Finish) => () => void;
   /** Writes a warning about this machine into the node's log. */
-  readonly warn: (text: string) => void;
+  readonly warn: (text: string, fields?: LogFields) => void;
   readonly timers: TimerSource;
   /**
    * The node's thread, if it is not the current one. `guest` and `isServed` are then unavailable.
@@ -87,7 +87,7 @@ export class LocalMachines {
   replacesHandlers = false;
   readonly registry: () => HostRegistry;
   readonly #leaderships: Leaderships;
-  readonly #warn: (text: string) => void;
+  readonly #warn: LocalMachine['warn'];
   readonly #timers: TimerSource;
   readonly #thread: NodeThread | undefined;
   readonly #stopping = new AbortController();
@@ -97,7 +97,7 @@ export class LocalMachines {
   constructor(
     registry: () => HostRegistry,
     leaderships: Leaderships,
-    warn: (text: string) => void,
+    warn: LocalMachine['warn'],
     timers: TimerSource,
     thread?: NodeThread,
   ) {
@@ -154,7 +154,7 @@ export class LocalMachines {
         const ends = signal === undefined ? stopping : AbortSignal.any([signal, stopping]);
         return this.#leaderships.terms.read({ signal: ends });
       },
-      warn: (text) => this.#warn(`machine ${name}: ${text}`),
+      warn: (text, fields) => this.#warn(`machine ${name}: ${text}`, { machine: name, ...fields }),
       timers: this.#timers,
       thread: this.#thread,
       beforeStop: (finish) => {

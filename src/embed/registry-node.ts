@@ -1,15 +1,14 @@
 import type { HoldfastError, StateVerification, StopPlan } from '../base/index.ts';
-import {
-  systemClientEnvironment,
-  type BackupOptions,
-  type CallOptions,
-  type Duration,
-  type Jobs,
-  type Registry,
-  type RegistryOptions,
-  type ReplicaCare,
-  type Verification,
-  type VerifyOptions,
+import type {
+  BackupOptions,
+  CallOptions,
+  Duration,
+  Jobs,
+  Registry,
+  RegistryOptions,
+  ReplicaCare,
+  Verification,
+  VerifyOptions,
 } from '../client/index.ts';
 import {
   embeddedRegistry,
@@ -26,6 +25,7 @@ import type { LoginKeys } from '../wire/index.ts';
 import type { AutoBackups } from '../backups/index.ts';
 import { backupMetrics } from './backup-metrics.ts';
 import type { AutoBackupOptions } from './backup-options.ts';
+import { loggingTo } from './client-log.ts';
 import { openBackups } from './open-backups.ts';
 import { shownConfiguration } from './configuration.ts';
 import { NodeControls, type EmbeddedNode, type NodeContext, memberTls } from './embedded-node.ts';
@@ -195,7 +195,7 @@ export async function serveRegistry(
   });
   backups?.attach(server);
   void server.stopped.then(() => etcd?.close());
-  const environment = options.environment ?? systemClientEnvironment;
+  const environment = options.environment ?? loggingTo(log);
   const { clusterName = '' } = options;
   const common = { nodeId: server.node.id, clusterName, environment, settings, tls: options.tls };
   // Looks the service up each time, since a reinstall replaces it.
@@ -284,7 +284,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.localMachines = new LocalMachines(
       () => server.registry.view,
       around.leaderships,
-      (text) => around.log.write('warn', text),
+      around.log.warn,
       systemTimers,
     );
     this.stopper = new NodeStop(

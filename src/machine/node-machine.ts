@@ -60,10 +60,10 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
     const handling = handlingOf(handler, options);
-    const { thread, beforeStop } = this.#local;
+    const { thread, beforeStop, warn } = this.#local;
     const { name = '' } = this.#definition;
     if (thread === undefined) await this.#handle(handling);
-    else await handleForThread(thread, { name, beforeStop }, handling);
+    else await handleForThread(thread, { name, beforeStop, warn }, handling);
   }
 
   /**

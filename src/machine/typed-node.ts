@@ -5,6 +5,7 @@ import type {
   NodeLeadership,
   QueryOptions,
   WaitOptions,
+  EmbeddedNode,
 } from '../embed/index.ts';
 import type { StateMachine } from '../node/index.ts';
 import type { PendingEffect } from './effects/effect.ts';
@@ -104,7 +105,10 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     const leaderships = terms?.read.bind(terms) ?? host.leaderships.bind(host);
     const acknowledge = (ids: readonly string[]): Promise<void> => this.acknowledge(ids);
     const parts = { leaderships, source: () => hosted.stored, acknowledge, ...handling };
-    await handleOnce(hosted, { ...parts, warn: (text) => process.emitWarning(text) });
+    const node = host as Partial<Pick<EmbeddedNode, 'log'>>;
+    const warn = (text: string): void =>
+      typeof node.log === 'function' ? node.log('warn', text) : process.emitWarning(text);
+    await handleOnce(hosted, { ...parts, warn });
   }
 
   #hosted(): DefinedHostedMachine<S, I, C, R, Q, A, E, V> {

@@ -88,7 +88,7 @@ export interface WorkOptions<Data = unknown> {
    * The delay after such a loss; 30 s by default, and at least the `sessionTtl` of that process.
    */
   readonly lostDelay?: Duration | undefined;
-  /** Called for each attempt that fails in this process. By default a warning is printed. */
+  /** Called for each attempt that fails in this process. By default a warning is logged. */
   readonly onError?: ((error: unknown, run: FailedRun<Data>) => unknown) | undefined;
 }
 

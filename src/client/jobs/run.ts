@@ -1,7 +1,7 @@
 /** One run of a job in this process: its handler, its signal and its outcome. */
 import { inspect } from 'node:util';
 import { HoldfastError, messageOf, oneLine, STOP_STEP_MS } from '../../base/index.ts';
-import { recognizeInAllCopies } from '../../base/index.ts';
+import { recognizeInAllCopies, type LogFields } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import { callGuarded } from '../../system/index.ts';
 import type { FailedRun, JobRun } from '../api/jobs.ts';
@@ -28,7 +28,7 @@ export interface RunOwner {
   readonly settings: WorkSettings;
   /** The signal of the session that claimed the job. */
   readonly session: AbortSignal;
-  readonly warn: (kind: string, text: string) => void;
+  readonly warn: (kind: string, text: string, fields: LogFields) => void;
   /** A run that was abandoned may report a second end: a late success. */
   readonly report: (end: EndedRun | 'overdue') => void;
 }
@@ -144,9 +144,17 @@ export class Run {
     this.#atEnd.push(this.owner.environment.setTimer(delayMs, callback));
   }
 
+  get #fields(): LogFields {
+    return { queue: this.owner.settings.name, job: this.call.id };
+  }
+
+  #warn(kind: string, text: string, fields?: LogFields): void {
+    this.owner.warn(`${this.owner.settings.name} ${kind}`, text, { ...this.#fields, ...fields });
+  }
+
   #timeOut(): void {
-    const { settings, warn, report } = this.owner;
-    const { name, timeoutMs, hasOwnTimeout } = settings;
+    const { settings, report } = this.owner;
+    const { timeoutMs, hasOwnTimeout } = settings;
     const text = `the job did not end within its timeout of ${timeoutMs} ms`;
     const error = new HoldfastError('timeout', text);
     if (hasOwnTimeout) return this.abort(error);
@@ -157,7 +165,7 @@ export class Run {
       const fact = `job ${this.call.id} still runs after ${timeoutMs / 60_000} minutes`;
       const effect =
         'Its signal has aborted, and it is not repeated while it runs, for up to a day';
-      warn(`${name} overdue`, `${fact}. ${effect}. Set \`timeout\` to the time that it may take`);
+      this.#warn('overdue', `${fact}. ${effect}. Set \`timeout\` to the time that it may take`);
       report('overdue');
     });
     this.#abortSignal(error);
@@ -212,20 +220,20 @@ export class Run {
   }
 
   #done(result: unknown): EndedRun {
-    const { settings, warn } = this.owner;
+    const { settings } = this.owner;
     const { id, token } = this.call;
     if (settings.policy.keepDoneMs === undefined) return [id, token, 'done'];
     const text = quietText(result);
     const isKept = text !== undefined && text.length <= JOB_LIMITS.resultChars;
     if (!isKept) {
       const rule = `JSON of at most ${JOB_LIMITS.resultChars} characters`;
-      warn(`${settings.name} result`, `job ${id} is done, but only ${rule} is kept as a result`);
+      this.#warn('result', `job ${id} is done, but only ${rule} is kept as a result`);
     }
     return [id, token, 'done', 0, '', isKept ? text : ''];
   }
 
   #failed(error: unknown, minDelayMs: number): EndedRun {
-    const { environment, settings, warn } = this.owner;
+    const { environment, settings } = this.owner;
     const { id, token, attempt } = this.call;
     const text = oneLine(reasonOf(error), JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
     // The first failure has no time yet, and begins the period of `retryFor`.
@@ -239,7 +247,7 @@ export class Run {
       const next = isLast ? 'will not be retried' : 'will be retried';
       const more = isLast ? ` (see \`holdfast jobs show ${id}\`)` : '';
       const fact = `job ${id} failed in attempt ${attempt}, and ${next}${more}`;
-      warn(`${settings.name} ${next}`, `${fact}: ${text}`);
+      this.#warn(next, `${fact}: ${text}`, { error });
     }
     if (!isLast) {
       const delayMs = settings.retryDelayMs(attempt, environment.random());

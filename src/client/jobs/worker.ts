@@ -5,6 +5,7 @@
 import { backoffMs, HoldfastError, messageOf, STOP_STEP_MS } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
+import { RepeatedWarnings } from '../time/repeated-warnings.ts';
 import { pause, settledWithin, sharedController } from '../time/waiting.ts';
 import { decodeResult, encodeRequest, explainLevel } from './host.ts';
 import type { JobsHost, WorkerSession } from './host.ts';
@@ -18,8 +19,6 @@ const RETRY = { firstMs: 50, maxMs: 2_000 };
 const HOLD_POLL_MS = 1_000;
 /** How long a stopping worker without results waits for the cluster, twice. */
 const CLOSE_MS = STOP_STEP_MS.closeSession;
-/** The least time between two warnings of one kind about one queue. */
-const WARN_AGAIN_MS = 60_000;
 
 /** Errors that only a new client can overcome. The worker gives up once they have lasted. */
 const FINAL: ReadonlySet<string> = new Set(['wrong-cluster', 'not-logged-in']);
@@ -39,7 +38,7 @@ export class JobWorker {
   readonly #handling = new Map<string, Run>();
   /** The results that the cluster has not recorded yet. */
   readonly #ended: EndedRun[] = [];
-  readonly #warnedAtMs = new Map<string, number>();
+  readonly #warnings: RepeatedWarnings;
   /** The names that have lost their handler, each with a callback for when the cluster knows. */
   readonly #leaving = new Map<string, (() => void)[]>();
   readonly #closed = sharedController();
@@ -52,6 +51,7 @@ export class JobWorker {
 
   constructor(host: JobsHost) {
     this.#host = host;
+    this.#warnings = new RepeatedWarnings(host.environment);
     this.stopped = new Promise((resolve) => (this.#settle = resolve));
   }
 
@@ -160,10 +160,11 @@ export class JobWorker {
     this.#on({ type: 'close' });
     this.#closed.abort();
     this.#cancelPump?.();
+    this.#warnings.close();
     for (const queue of this.#queues.values()) queue.close();
     if (this.#ended.some(([, , outcome]) => outcome === 'done')) {
       const text = 'this process stops before the cluster has confirmed that some jobs are done';
-      this.#warn('stop', `${text}, so they may run again: handlers must be idempotent`);
+      environment.warn?.(`${text}, so they may run again: handlers must be idempotent`);
     }
     await this.#session?.close({ timeout: CLOSE_MS }).catch(() => undefined);
   }
@@ -200,8 +201,8 @@ export class JobWorker {
         const hasNews = this.#state.isInDoubt || this.#ended.length > 0;
         const isUseless = !hasNews || (error as HoldfastError).code === 'closed';
         if ((this.#isStopping && isUseless) || signal.aborted) break;
-        if (failures > 0)
-          this.#warn('wait', `jobs are paused in this process, which retries: ${messageOf(error)}`);
+        const text = `jobs are paused in this process, which retries: ${messageOf(error)}`;
+        if (failures > 0) this.#warnings.warn('wait', text, { error });
         await pause(backoffMs(RETRY, failures++), environment, signal);
       }
     }
@@ -265,7 +266,8 @@ export class JobWorker {
           queue.received(retry ? { ...claims, ...retry } : claims, session, revision, level);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
-        this.#warn(`wait ${name}`, `${text}. The worker retries automatically`);
+        const fields = { queue: name, error };
+        this.#warnings.warn(`wait ${name}`, `${text}. The worker retries automatically`, fields);
       }
       for (const claim of claims.runs) {
         if (isWanted() && !session.signal.aborted) this.#start(queue, session, claim);
@@ -279,7 +281,7 @@ export class JobWorker {
       environment: this.#host.environment,
       settings: queue.settings,
       session: signal,
-      warn: this.#warn,
+      warn: this.#warnings.warn,
       report: (end) => this.#report(queue, run, end),
     };
     const run = new Run(owner, claim);
@@ -301,12 +303,4 @@ export class JobWorker {
     if (this.isRunning) this.#cancelPump ??= this.#host.environment.setTimer(0, this.#pump);
     else this.#pump();
   }
-
-  readonly #warn = (kind: string, text: string): void => {
-    const { environment } = this.#host;
-    const nowMs = environment.now();
-    if (nowMs < (this.#warnedAtMs.get(kind) ?? -Infinity) + WARN_AGAIN_MS) return;
-    this.#warnedAtMs.set(kind, nowMs);
-    environment.warn?.(text);
-  };
 }

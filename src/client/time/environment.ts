@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
+import type { LogFields } from '../../base/index.ts';
 import { alarms, dateNow, machineClock } from '../../system/index.ts';
 import type { ClientProgram } from '../../wire/index.ts';
 
@@ -34,8 +35,8 @@ export interface ClientEnvironment {
   randomBytes?(count: number): Uint8Array;
   /** Whether idle connections let the process exit. */
   readonly isBackground?: boolean;
-  /** Warns the programmer of a probable mistake. If absent, there are no warnings. */
-  warn?(text: string): void;
+  /** Warns of a failure or a probable mistake. If absent, there are no warnings. */
+  warn?(text: string, fields?: LogFields): void;
   /**
    * Describes this program to the cluster: see `SessionDetails.client`. If absent, sessions have no
    * description of their client.

@@ -44,7 +44,7 @@ export interface ConnectSettings {
   readonly followsRestores?: boolean;
   /** See `ClusterPin.followsReplicas`. */
   readonly followsReplicas?: boolean;
-  /** Replaces the system's environment in the link and its connections. */
+  /** Replaces the system's environment in the registry, the link and its connections. */
   readonly environment?: ClientEnvironment;
   readonly tls: ClientTls | undefined;
   readonly login: LoginOptions;

@@ -20,6 +20,7 @@ import { IdleStore, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { onAbort, systemTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
+import { loggingTo } from '../client-log.ts';
 import { openBackups } from '../open-backups.ts';
 import { ClientNode } from '../client-node.ts';
 import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
@@ -121,11 +122,11 @@ class ReplicaNode extends ClientNode {
     const machines = new LocalMachines(
       () => (process.served?.server.registry ?? process.emptyRegistry).view,
       leaderships,
-      (text) => listeners.log.write('warn', text),
+      listeners.log.warn,
       systemTimers,
     );
     const { id, address } = resolved;
-    const environment = { client: systemClientEnvironment, connect: connectWith };
+    const environment = { client: loggingTo(listeners.log), connect: connectWith };
     const stop = {
       handOverMs: discovery.handOverMs,
       stopTimeoutMs: resolved.settings.stopTimeoutMs,

@@ -4,6 +4,7 @@ import { connectAndReach, routeOf } from '../../client/connect.ts';
 import type { ConnectOptions } from '../../client/index.ts';
 import { connectSettings, type ConnectSettings } from '../../client/values/settings.ts';
 import type { NodeLogger } from '../../node/index.ts';
+import { loggingTo } from '../client-log.ts';
 import { nodeCode } from '../node-loader.ts';
 import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
@@ -19,18 +20,23 @@ import { checkStoreOption, storeForChecks } from './store-option.ts';
  * @throws HoldfastError `invalid-argument`
  */
 export function backendOf(name: string, options: ServiceOptions, log: NodeLogger): Backend {
-  if (options.endpoints !== undefined) return asClient(clientSettings(name, options));
+  if (options.endpoints !== undefined) return asClient(clientSettings(name, options, log));
   checkStoreOption(options.store);
   if (options.discover !== 'local') return asReplica(name, options, log);
-  return asLocal(clientSettings(name, options), options, log);
+  return asLocal(clientSettings(name, options, log), options, log);
 }
 
-function clientSettings(clusterName: string, options: ServiceOptions): ConnectSettings {
+function clientSettings(
+  clusterName: string,
+  options: ServiceOptions,
+  log: NodeLogger,
+): ConnectSettings {
   const { endpoints = [ANY_PORT], registry, secret, user, password, token } = options;
   const { ca, cert, key, serverName } = options.tls ?? {};
   const tls = options.tls && { ca, cert, key, serverName };
   const given = { ...registry, endpoints, clusterName, secret, tls, user, password, token };
-  return { ...connectSettings(given as ConnectOptions), environment: backgroundEnvironment };
+  const environment = loggingTo(log, backgroundEnvironment);
+  return { ...connectSettings(given as ConnectOptions), environment };
 }
 
 function asClient(settings: ConnectSettings): Backend {

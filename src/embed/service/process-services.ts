@@ -3,6 +3,7 @@ import { isMainThread } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { systemTimers } from '../../system/index.ts';
+import { copyProcessWarnings, loggingTo } from '../client-log.ts';
 import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
@@ -65,6 +66,7 @@ function newEntry(name: string, options: ServiceOptions): Entry {
     options,
     processHost(name, options, log, () => service),
   );
+  if (log.isRedirected) void service.stopped.then(copyProcessWarnings(log));
   if (!isTest(process.env) && !isBuild(process.env)) warnIfNotStarted(service, log);
   if (process.env['NODE_ENV'] !== 'development') return { service, options, log };
   const reloads = new Reloads((text) => log.write('warn', text));
@@ -87,7 +89,7 @@ function processHost(
   let started: StartedNode | undefined;
   return {
     // Copies, since `moveTo` overwrites them.
-    environment: { ...backgroundEnvironment },
+    environment: loggingTo(log, backgroundEnvironment),
     timers: { ...systemTimers },
     log,
     keepAlive: keeperOf(() => void service().stop()),
@@ -142,7 +144,8 @@ function warnIfNotStarted(service: Service, log: NodeLogger): void {
 /** JSON leaves out functions, which are new at each evaluation of a module. */
 function textOf(options: ServiceOptions, name: keyof ServiceOptions): string {
   const value = options[name];
-  return name === 'store' && typeof value === 'object' ? 'an instance' : JSON.stringify(value);
+  const isInstance = (name === 'store' || name === 'log') && typeof value === 'object';
+  return isInstance ? 'an instance' : JSON.stringify(value);
 }
 
 function warnOfChanges(entry: Entry, options: ServiceOptions): void {

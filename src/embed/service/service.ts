@@ -108,7 +108,7 @@ export class Service implements HoldfastService {
     this.#machines = new LocalMachines(
       () => this.#node?.localMachines.registry() ?? unhosted,
       this.#leaderships,
-      (text) => log.write('warn', text),
+      log.warn,
       timers,
     );
     this.#machines.replacesHandlers = true;

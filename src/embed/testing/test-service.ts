@@ -112,7 +112,7 @@ class TestHost implements ServiceHost {
       return clock.setTimer(Math.max(0, Math.ceil(delayMs)), callback);
     };
     const awake = { onWake: () => () => undefined, stallSince: () => 0 };
-    const warn = (text: string): void => this.log.write('warn', text);
+    const { warn } = this.log;
     this.environment = { now, date, setTimer, random: () => 0, warn, ...awake };
     // An effect has a deadline for as long as its handler runs.
     const setDeadline: typeof setTimer = (delayMs, callback) => {

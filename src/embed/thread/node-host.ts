@@ -2,6 +2,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError, type StopPlan } from '../../base/index.ts';
 import { defaultSettings, type LogLevel } from '../../node/index.ts';
+import { callLog } from '../../node/runtime/log-option.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { DEFAULT_CLUSTER_NAME } from '../../server/lifecycle/server-options.ts';
 import { callGuarded } from '../../system/index.ts';
@@ -72,7 +73,7 @@ export class NodeHost implements NodeCalls {
     const { log: own, signal: given, clusterName = DEFAULT_CLUSTER_NAME } = { ...this.#options };
     const log = (level: LogLevel, line: string): void => {
       this.#program.notify('log', level, line);
-      callGuarded('`log`', () => own?.(level, line));
+      if (own) callGuarded('`log`', () => callLog(own, level, line));
     };
     const signal = AbortSignal.any([this.#aborted.signal, ...(given ? [given] : [])]);
     this.#served = await this.#start({ signal, ...(this.#hello.hasLog && { log }) });

@@ -1,12 +1,13 @@
 /** `Holdfast.start` with `thread`: starts the node in the program's Worker. */
 import { MessageChannel, Worker } from 'node:worker_threads';
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type Logger } from '../../base/index.ts';
 import { connectWith } from '../../client/connect.ts';
-import { systemClientEnvironment, type RegistryOptions } from '../../client/index.ts';
+import type { RegistryOptions } from '../../client/index.ts';
 import { registrySettings } from '../../client/values/settings.ts';
 import { NodeLogger, type LogLevel } from '../../node/index.ts';
 import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
 import { checkRealTimers } from '../../system/index.ts';
+import { loggingTo } from '../client-log.ts';
 import type { Stoppable } from '../node-stop.ts';
 import type { HoldfastNode } from '../registry-node.ts';
 import type { ShutdownOptions } from '../shutdown/options.ts';
@@ -21,8 +22,11 @@ export interface ThreadOptions {
   readonly thread: Worker;
   /** Options for the node's `registry`. */
   readonly registry?: RegistryOptions;
-  /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
-  readonly log?: (level: LogLevel, line: string) => void;
+  /**
+   * Receives the lines of the node's log, and the warnings of its jobs and locks. A logger also
+   * gets their `LogFields`. Absent: warnings and errors go to standard error.
+   */
+  readonly log?: ((level: LogLevel, line: string) => void) | Logger;
   /** Aborts a start that is still waiting. */
   readonly signal?: AbortSignal;
   /** Lets SIGTERM and SIGINT end the process: see `StartOptions.shutdown`. */
@@ -38,7 +42,7 @@ export async function startThreadNode(options: ThreadOptions): Promise<HoldfastN
   const settings = registrySettings(options.registry ?? {});
   // Pass every line: the node's own logger has already filtered by level.
   const lines = new NodeLogger({ ...(log && { log }), logLevel: 'debug' });
-  const environment = environmentWith(thread);
+  const environment = environmentWith(thread, lines);
   const link = new WorkerLink(environment, lines, log !== undefined);
   const node = new ThreadNode(environment, link, await link.start(signal), settings);
   if (signal?.aborted === true) await node.stop();
@@ -47,7 +51,7 @@ export async function startThreadNode(options: ThreadOptions): Promise<HoldfastN
 }
 
 /** @throws HoldfastError `invalid-argument` unless the Worker is new */
-function environmentWith(worker: Worker): ProgramEnvironment {
+function environmentWith(worker: Worker, log: NodeLogger): ProgramEnvironment {
   if (!(worker instanceof Worker) || worker.threadId < 0 || used.has(worker)) {
     const rule = "a new Worker is expected, like new Worker(new URL('node.js', import.meta.url))";
     throw new HoldfastError('invalid-argument', `thread: ${rule}. ${SERVE}`);
@@ -55,7 +59,7 @@ function environmentWith(worker: Worker): ProgramEnvironment {
   used.add(worker);
   return {
     ...systemThreadClock,
-    client: systemClientEnvironment,
+    client: loggingTo(log),
     connect: connectWith,
     worker,
     openPorts: () => new MessageChannel(),

@@ -49,7 +49,7 @@ export class ThreadNode extends ClientNode {
     const machines = new LocalMachines(
       () => NO_MACHINES,
       leaderships,
-      (text) => this.log('warn', text),
+      (text, fields) => environment.client.warn?.(text, fields),
       environment.timers,
       {
         leads: () => link.leadership.leads,

@@ -12,7 +12,7 @@ import { onAbort, callGuarded, checkOnRead } from '../../system/index.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
 import type { HandlingParts } from './handling.ts';
 import type { EffectCall } from './options.ts';
-import { warnOfRepeatedFailure } from './runner.ts';
+import { warningOfRepeats } from './runner.ts';
 
 /** The fields of `HandlingParts` that depend on which thread runs the handler. */
 export type Handling<E> = Pick<HandlingParts<E>, 'handler' | 'options' | 'settings' | 'beforeStop'>;
@@ -68,11 +68,11 @@ export function remoteHandling<E>(port: MessagePort, limits: EffectLimits): Hand
 /** On the program's thread: serves the handler calls, and resolves like `handleEffects`. */
 export async function handleForThread<E>(
   thread: NodeThread,
-  { name, beforeStop }: Pick<LocalMachine, 'beforeStop'> & { readonly name: string },
+  { name, beforeStop, warn }: Pick<LocalMachine, 'beforeStop' | 'warn'> & { readonly name: string },
   handling: Handling<E>,
 ): Promise<void> {
   const { port1, port2 } = new MessageChannel();
-  const handlers = new Handlers(thread, handling);
+  const handlers = new Handlers(thread, handling, warn);
   const runner = new PortCalls<RunnerCalls>(port1, handlers);
   const { signal } = handling.options;
   const stop = (): void => runner.notify('stop');
@@ -102,17 +102,19 @@ interface Running {
 class Handlers<E> implements HandlerCalls<E> {
   readonly #thread: NodeThread;
   readonly #handling: Handling<E>;
+  readonly #warn: LocalMachine['warn'];
   /** The calls that have neither ended nor timed out. */
   readonly #running = new Map<number, Running>();
 
-  constructor(thread: NodeThread, handling: Handling<E>) {
+  constructor(thread: NodeThread, handling: Handling<E>, warn: LocalMachine['warn']) {
     this.#thread = thread;
     this.#handling = handling;
+    this.#warn = warn;
   }
 
   async handle(number: number, sent: Omit<EffectCall<E>, 'signal'>): Promise<void> {
     const { handler, options } = this.#handling;
-    const { onError = warnOfRepeatedFailure } = options;
+    const { onError = warningOfRepeats(this.#warn) } = options;
     const controller = sharedController();
     const signal = checkOnRead(controller.signal, () => {
       if (options.signal?.aborted === true) controller.abort();

@@ -1,13 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import { HoldfastError, STOP_STEP_MS } from '../../base/index.ts';
 import { sharedController } from '../../client/time/waiting.ts';
-import type { Finish, NodeLeadership } from '../../embed/index.ts';
+import type { Finish, LocalMachine, NodeLeadership } from '../../embed/index.ts';
 import { onAbort, systemTimers, type TimerSource } from '../../system/index.ts';
 import { CallCounter, type CountingCluster } from './call-counter.ts';
 import { MAX_BATCH, type EffectFailure, type EffectSource } from './effect.ts';
 import type { EffectHandler, EffectOptions, EffectSettings } from './options.ts';
 import { Reports } from './reports.ts';
-import { EffectRunner } from './runner.ts';
+import { EffectRunner, warningOfRepeats } from './runner.ts';
 
 const ACKNOWLEDGE_BATCH = 1000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
@@ -37,7 +37,7 @@ export interface HandlingParts<E> {
    */
   readonly reportFailures?: ReportFailures;
   readonly cluster?: CountingCluster;
-  readonly warn: (text: string) => void;
+  readonly warn: LocalMachine['warn'];
   /**
    * Whether this node serves the machine. While it returns false, as after a divergence, no effect
    * is delivered. Always true by default.
@@ -62,7 +62,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const failed =
     reportFailures && new Reports(warningIfRejected(reportFailures, warn), MAX_BATCH, timers);
   const counter = parts.cluster && new CallCounter(parts.cluster, timers);
-  const { onError } = options;
+  const { onError = warningOfRepeats(warn) } = options;
   const shared = { handler, onError, settings, done, failed, counter, warn, timers, isServed };
   const close = (): Promise<unknown> =>
     Promise.all([done.close(), failed?.close(), counter?.reports.close()]);

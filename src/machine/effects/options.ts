@@ -47,8 +47,8 @@ export interface EffectOptions<E> {
    */
   readonly retryDelay?: Duration | ((attempts: number) => Duration);
   /**
-   * Called with each error of the handler. By default, the third error for the same effect emits a
-   * process warning.
+   * Called with each error of the handler. By default, the third error for the same effect logs a
+   * warning.
    */
   readonly onError?: (error: unknown, call: EffectCall<E>) => void;
 }

@@ -1,4 +1,5 @@
 import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
+import type { LocalMachine } from '../../embed/index.ts';
 import { callGuarded, type TimerSource } from '../../system/index.ts';
 import { COUNTS_PER_COMMAND, type CallCounter } from './call-counter.ts';
 import { MAX_ERROR_CHARS, unfinishedCalls, type EffectFailure } from './effect.ts';
@@ -36,13 +37,13 @@ const LOST = 'the leader was lost while the handler ran: check whether the effec
 
 export interface RunnerParts<E> {
   readonly handler: EffectHandler<E>;
-  readonly onError: EffectOptions<E>['onError'];
+  readonly onError: NonNullable<EffectOptions<E>['onError']>;
   readonly settings: EffectSettings;
   readonly source: EffectSource<E>;
   readonly done: Reports<string>;
   readonly failed: Reports<EffectFailure> | undefined;
   readonly counter: CallCounter | undefined;
-  readonly warn: (text: string) => void;
+  readonly warn: LocalMachine['warn'];
   readonly isServed: () => boolean;
   readonly timers: TimerSource;
   /** Aborts when the leadership ends, the machine is dropped, or the user's `signal` aborts. */
@@ -239,7 +240,7 @@ export class EffectRunner<E> {
 
   /** Makes one attempt. Resolves when the handler has ended or timed out. */
   async #call(job: Job<E>): Promise<void> {
-    const { settings, timers, signal: lost, onError = warnOfRepeatedFailure } = this.#parts;
+    const { settings, timers, signal: lost, onError } = this.#parts;
     const { pending } = job;
     const counted = this.#count(job);
     if (counted !== undefined) await counted;
@@ -347,10 +348,13 @@ export class EffectRunner<E> {
   }
 }
 
-export function warnOfRepeatedFailure(error: unknown, { id, attempt }: EffectCall<unknown>): void {
-  if (attempt !== WARNED_ATTEMPT) return;
-  process.emitWarning(
-    `the handler of effect ${id} has thrown ${attempt} times: ` +
-      `${messageOf(error)}. Give \`effects\` an \`onError\` to see each error`,
-  );
+/** Returns the default of `onError`. */
+export function warningOfRepeats(
+  warn: LocalMachine['warn'],
+): (error: unknown, call: EffectCall<unknown>) => void {
+  return (error, { id, attempt }) => {
+    if (attempt !== WARNED_ATTEMPT) return;
+    const fact = `the handler of effect ${id} has thrown ${attempt} times: ${messageOf(error)}`;
+    warn(`${fact}. Give \`effects\` an \`onError\` to see each error`, { effect: id, error });
+  };
 }

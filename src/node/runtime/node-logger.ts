@@ -1,11 +1,18 @@
 /** A node's logger: it keeps the newest lines in memory, and its level may change at run time. */
-import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
+import {
+  HoldfastError,
+  LOG_LEVELS,
+  oneLine,
+  type LogLevel,
+  type LogFields,
+} from '../../base/index.ts';
 import { bindContext, callGuarded, dateNow, printToStderr } from '../../system/index.ts';
+import { callLog, type LogOption } from './log-option.ts';
 
 interface KeptLogOptions {
   readonly id?: string;
   /** Receives each logged line. If absent, warnings and errors go to standard error. */
-  readonly log?: (level: LogLevel, line: string) => void;
+  readonly log?: LogOption;
   /** The lowest level that is logged; `info` by default. */
   readonly logLevel?: LogLevel;
   /** A custom environment, which then does the node's logging. */
@@ -69,15 +76,27 @@ export class NodeLogger {
   }
 
   /** Logs a line: see `Environment.log`. */
-  readonly write = (level: LogLevel, line: string, isRoutine = false): void => {
+  readonly write = (level: LogLevel, line: string, isRoutine = false): void =>
+    this.#write(level, line, isRoutine);
+
+  /** Logs a warning with fields. */
+  readonly warn = (line: string, fields?: LogFields): void =>
+    this.#write('warn', line, false, fields);
+
+  /** Whether the program has given the option `log`. */
+  get isRedirected(): boolean {
+    return this.#options.log !== undefined;
+  }
+
+  #write(level: LogLevel, line: string, isRoutine: boolean, fields?: LogFields): void {
     if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(this.#level)) return;
     // Node names and reasons come from outside, and must not inject line breaks.
     const text = oneLine(line);
     this.#keep({ at: dateNow(), level, text });
     // `log` may throw, for instance on a full disk. That must not interrupt the node.
     const { log = isRoutine ? undefined : this.#print } = this.#options;
-    this.#callGuarded('`log`', () => log?.(level, text));
-  };
+    if (log) this.#callGuarded('`log`', () => callLog(log, level, text, fields));
+  }
 
   readonly #callGuarded = bindContext(callGuarded<void>);
 

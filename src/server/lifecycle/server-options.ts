@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { FIRST_LEVEL, HoldfastError, LOG_LEVELS } from '../../base/index.ts';
+import { FIRST_LEVEL, HoldfastError, LOG_LEVELS, type Logger } from '../../base/index.ts';
 import {
   defaultSettings,
   NODE_SETTING_TABLE,
@@ -126,8 +126,11 @@ export interface ServerOptions {
    * logins are logged too. `-` stands for standard output.
    */
   readonly audit?: string;
-  /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
-  readonly log?: (level: LogLevel, line: string) => void;
+  /**
+   * Receives the lines of the node's log, and the warnings of its jobs and locks. A logger also
+   * gets their `LogFields`. Absent: warnings and errors go to standard error.
+   */
+  readonly log?: ((level: LogLevel, line: string) => void) | Logger;
   /** The lowest log level that `log` receives; `info` by default. */
   readonly logLevel?: LogLevel;
   /** Clock, randomness and timers; by default those of the system. */

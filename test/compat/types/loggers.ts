@@ -1,0 +1,13 @@
+/** The types of a logger as the option `log`. */
+import type { LogFields, Logger, ServiceOptions } from 'holdfast';
+
+function loggerWith({ queue, job, lock, machine, effect, error, suppressed }: LogFields): Logger {
+  const write = (line: string) => [line, queue, job, lock, machine, effect, error, suppressed];
+  return { debug: write, info: write, warn: write, error: write, child: loggerWith };
+}
+
+export const options: ServiceOptions[] = [
+  { log: console },
+  { log: loggerWith({}) },
+  { log: (level, line) => console[level](line) },
+];
