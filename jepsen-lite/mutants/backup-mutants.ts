@@ -12,6 +12,15 @@ export const backupMutants: readonly Mutant[] = [
     workload: BACKUPS,
   },
   {
+    id: 'stop-saves-last',
+    breaks: 'a stop saves no backup until all replicas have drained',
+    foundBy: 'writes-kept',
+    file: 'src/backups/schedule.js',
+    text: 'if (view.isUrgent) {',
+    replacement: 'if (view.isUrgent) { return false;',
+    workload: BACKUPS,
+  },
+  {
     id: 'owner-ignored',
     breaks: 'new replicas claim the backups of a living cluster',
     foundBy: 'writes-kept',

@@ -173,7 +173,9 @@ function obstacleOf(look: Look, own: Candidate): WaitReason | undefined {
     return !isOutdated(look, one.log) && !isSavedFinally(look, one.log);
   });
   if (survivors.some((one) => one.isAhead && !addsNothing(look, one.log))) return 'survivor';
-  if ((log && !own.mayRecover) || survivors.some((one) => one.isManual)) return 'person';
+  // After a final backup, a spare risks no more than a new replica does.
+  const mayLose = log !== undefined && !(log.index === 0 && hasEnded(look));
+  if ((mayLose && !own.mayRecover) || survivors.some((one) => one.isManual)) return 'person';
   const hasBackup = look.backups.length > 0;
   const origin = chooseOrigin({ mode: 'replica', mayCreate, hasBackup, hasFile: false });
   if (origin === 'blocked') return 'create';

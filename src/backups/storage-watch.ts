@@ -8,6 +8,8 @@ import { recordIn, type OwnerRecord } from './record.ts';
 import type { Look } from './standing.ts';
 
 const PROBE = 'probe';
+/** A later look does not wait for a proof that has taken this long, since its call may be lost. */
+const SHARED_PROOF_MS = 3_000;
 const HASH_CHARS = 12;
 
 export class StorageWatch {
@@ -15,7 +17,7 @@ export class StorageWatch {
   last: Look | undefined;
   readonly #context: BackupContext;
   /** Defined while the storage is being proved, and once it is. */
-  #proof: Promise<void> | undefined;
+  #proof: { readonly done: Promise<void>; readonly sharedUntilMs: number } | undefined;
   /** The last mark of the owner's present text, and since when it has been the last. */
   #seen: { readonly mark: string; readonly sinceMs: number } | undefined;
 
@@ -28,7 +30,7 @@ export class StorageWatch {
     const { storage, environment } = this.#context;
     const seen = this.#seen;
     this.interrupt();
-    await (this.#proof ??= this.#prove());
+    await this.#proved();
     const askedAtMs = environment.now();
     const catalog = await storage.catalog(signal);
     const [epoch] = catalog.owners;
@@ -71,11 +73,19 @@ export class StorageWatch {
     return Buffer.concat(chunks).toString();
   }
 
+  #proved(): Promise<void> {
+    const nowMs = this.#context.environment.now();
+    if (this.#proof === undefined || nowMs >= this.#proof.sharedUntilMs)
+      this.#proof = { done: this.#prove(), sharedUntilMs: nowMs + SHARED_PROOF_MS };
+    return this.#proof.done;
+  }
+
   async #prove(): Promise<void> {
     const { storage, isCustom, closed } = this.#context;
     try {
       await this.#checkCondition();
       if (isCustom === true) await storage.checkRoundTrip(closed);
+      this.#proof = { done: Promise.resolve(), sharedUntilMs: Infinity };
     } catch (error) {
       this.#proof = undefined;
       throw error;

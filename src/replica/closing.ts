@@ -18,6 +18,8 @@ import type { HandOver } from './phase.ts';
 const COLLECT_MS = 1_500;
 /** A silent replica that has not said that it leaves may be blocked, and counts for this long. */
 const SILENT_MS = 10_000;
+/** A leaving spare ends without waiting for a response, so its last offer may be lost. */
+const SILENT_SPARE_MS = 3_000;
 /** How long the leader waits for the seals of members that do not respond. */
 const SEAL_MS = 1_000;
 /** How long the leader stays after the final backup, to notify the others. */
@@ -116,11 +118,13 @@ export class Closing {
     const nowMs = this.#environment.now();
     this.#leadsSinceMs = Math.min(this.#leadsSinceMs, nowMs);
     this.noteOffer(own);
-    for (const [id, { atMs }] of this.#offers)
-      if (nowMs - atMs > SILENT_MS) this.#offers.delete(id);
+    const members = replicas.filter(({ role }) => role !== 'spare');
+    for (const [id, { offer, atMs }] of this.#offers) {
+      const isLeavingSpare = offer.state !== 'up' && !members.some((one) => one.id === id);
+      if (nowMs - atMs > (isLeavingSpare ? SILENT_SPARE_MS : SILENT_MS)) this.#offers.delete(id);
+    }
     if (own.state === 'up') return;
     const offers = Array.from(this.#offers.values(), ({ offer }) => offer);
-    const members = replicas.filter(({ role }) => role !== 'spare');
     const ofMembers = members.map(({ id }) => this.#offers.get(id)?.offer);
     const isDue = [own, ...ofMembers].some((one) => one?.stop === 'due');
     const hasHeir = members.some(({ state }) => state === 'up');

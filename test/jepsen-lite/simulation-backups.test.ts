@@ -15,6 +15,7 @@ const SITUATIONS = [
   'yielded',
   'secretRejected',
   'soleVoter',
+  'shortGrace',
 ];
 
 async function passes(seed: number): Promise<ReplicaRunResult> {
@@ -41,5 +42,8 @@ const SEEDS = {
   '[AUTO-2] a former leader is elected during the final backup': 78,
   '[AUTO-7] a sealed leader wakes beside the next cluster': 41,
   '[AUTO-7] a deposed leader wakes after the final backup': 39,
+  '[AUTO-2] a replica stops while its first call to the storage has no response': 368,
+  '[AUTO-2] the last offer of a spare that has drained is lost': 1835,
+  '[AUTO-7] only a spare is left of replicas that have yielded to a stopped cluster': 1380,
 };
 for (const [name, seed] of Object.entries(SEEDS)) test(name, async () => void (await passes(seed)));

@@ -6,7 +6,7 @@ import type { Platform } from './platform.ts';
 import { blueGreen, cutOff, newName, oldDisks, otherSecret, ownerReturns } from './rivals.ts';
 import type { BackupStage, Group } from './stage.ts';
 import { deploy, frozenStop, kill, restart, restartInOutage, shortLife } from './stories.ts';
-import { staleLeader, stop, successors, survivor } from './stories.ts';
+import { shortGrace, staleLeader, stop, successors, survivor } from './stories.ts';
 import { checkYielded } from './yielded.ts';
 
 /** `scenario` and `platform` have what the story needs. The seed draws the rest. */
@@ -22,7 +22,7 @@ const STORIES: readonly Story[] = [
   { run: frozenStop },
   { run: frozenStop },
   { run: successors },
-  { run: successors },
+  { run: shortGrace },
   { run: restart },
   { run: shortLife },
   { run: deploy },

@@ -35,6 +35,8 @@ export class BackupStage {
   drainMs = 0;
   /** Whether the story may lose the writes after the newest good backup. */
   mayLose = false;
+  /** The date before which no write may be lost, whatever the storage has. */
+  mustKeepUntil = 0;
   /** The witness of a cluster that has had to yield. */
   yielder: Witness | undefined = undefined;
   /** Whether a replica has logged that the final backup has failed. */
@@ -172,7 +174,7 @@ export class BackupStage {
     if (clusterId === '' || this.witnesses.some((one) => one.clusterId === clusterId)) return;
     const { keptUntil = Infinity } = this.#begins ?? {};
     for (const one of this.mayLose ? this.witnesses : [])
-      one.writes = one.writes.filter(({ date }) => date < keptUntil);
+      one.writes = one.writes.filter(({ date }) => date < Math.max(keptUntil, this.mustKeepUntil));
     this.witnesses.push(new Witness(fleet, clusterId, this.witnesses));
   }
 

@@ -8,6 +8,11 @@ import type { BackupStage, Group } from './stage.ts';
 /** Long enough for `keys-expire` to notice a TTL that has stood still. */
 const DOWNTIME_MS = 30_000;
 
+/** With this much time between the signal and the kill, the earlier writes must be kept. */
+const LEAST_GRACE_MS = 5_000;
+/** While all drain, a kill may lose the writes of this long before it. */
+const UNSAVED_MS = 4_000;
+
 /** Starts blue again, beside a storage that may be away, or have a damaged file. */
 async function startAgain(stage: BackupStage): Promise<Group> {
   const { dice } = stage.site;
@@ -48,6 +53,20 @@ export async function stop(stage: BackupStage): Promise<Group> {
 export async function kill(stage: BackupStage): Promise<Group> {
   killAll(stage);
   return await startAgain(stage);
+}
+
+/** The platform kills all at some point of their stop, which their disks do not outlast. */
+export async function shortGrace(stage: BackupStage): Promise<Group> {
+  const { dice } = stage.site;
+  const { orchestrator } = stage.blue;
+  const graceMs = dice.pick([dice.magnitude(20, HAND_OVER_MS), LEAST_GRACE_MS, 10_000]);
+  stage.drainMs = dice.pick([stage.drainMs, HAND_OVER_MS]);
+  await stage.until(signalAll(stage, dice.pick([0, 300])), graceMs);
+  const isPromised = graceMs >= LEAST_GRACE_MS && stage.storage.faults === 0;
+  if (isPromised) stage.mustKeepUntil = stage.date - UNSAVED_MS;
+  stage.mayLose = true;
+  for (const pod of orchestrator.pods) orchestrator.destroy(pod, false);
+  return start(stage.blue);
 }
 
 export async function frozenStop(stage: BackupStage): Promise<Group> {
