@@ -9,7 +9,9 @@ import type * as Library from '../src/index.ts';
 
 export interface BackupsSpec {
   readonly megabytes: number;
-  readonly intervalMs: number;
+  /** Undefined for the default. The history is then kept short, so that the state stays small. */
+  readonly intervalMs: number | undefined;
+  readonly periods: number;
   /** How long to measure without backups: as long as their period has taken. */
   readonly periodMs: number;
   readonly hasBackups: boolean;
@@ -38,6 +40,7 @@ const node = await Holdfast.start({
   store: new FileLogStore({ path: join(spec.directory, 'data') }),
   backups: spec.hasBackups ? new WatchedStorage(join(spec.directory, 'backups')) : undefined,
   backupInterval: spec.intervalMs,
+  limits: spec.intervalMs === undefined ? { historyRevisions: 100 } : {},
   log: () => undefined,
 });
 const keys = (spec.megabytes * 1e6) / VALUE_BYTES;
@@ -54,7 +57,7 @@ async function during(ended: Promise<unknown>) {
   seen.peakBytes = bytes;
   await ended;
   const seconds = (performance.now() - beganMs) / 1_000;
-  return { seconds, rate: (seen.puts - puts) / seconds, growthMib: (seen.peakBytes - bytes) / MIB };
+  return { seconds, puts: seen.puts - puts, growthMib: (seen.peakBytes - bytes) / MIB };
 }
 
 for (let i = 0; i < IN_FLIGHT; i++) void putForever();
@@ -64,12 +67,28 @@ const next = (event: string, withoutMs = spec.periodMs): Promise<unknown> =>
   spec.hasBackups ? once(uploads, event, { signal }) : sleep(withoutMs);
 while (seen.puts < keys) await sleep(100);
 await next('begin', spec.intervalMs);
-const [period, upload] = await Promise.all([during(next('begin')), during(next('end'))]);
+const period = { seconds: 0, puts: 0 };
+const upload = { seconds: 0, puts: 0, growthMib: 0 };
+for (let left = spec.periods; left > 0; left--) {
+  const [whole, part] = await Promise.all([during(next('begin')), during(next('end'))]);
+  period.seconds += whole.seconds;
+  period.puts += whole.puts;
+  upload.seconds += part.seconds;
+  upload.puts += part.puts;
+  upload.growthMib = Math.max(upload.growthMib, part.growthMib);
+}
+const perSecond = period.puts / period.seconds;
+// Two processes can differ by a fifth, so the loss compares the parts of one run.
+const betweenUploads = (period.puts - upload.puts) / (period.seconds - upload.seconds);
 const figures = {
-  perSecond: period.rate,
-  periodSeconds: period.seconds,
+  perSecond,
+  periodSeconds: period.seconds / spec.periods,
   stateMib: (node.status().state?.usedBytes ?? 0) / MIB,
   growthMib: upload.growthMib,
-  ...(spec.hasBackups && { uploadPerSecond: upload.rate, uploadSeconds: upload.seconds }),
+  ...(spec.hasBackups && {
+    uploadPerSecond: upload.puts / upload.seconds,
+    uploadSeconds: upload.seconds / spec.periods,
+    lossPercent: 100 * (1 - perSecond / betweenUploads),
+  }),
 };
 process.stdout.write(JSON.stringify(figures), () => process.exit(0));

@@ -1,5 +1,5 @@
 /** All families of rows, in the order in which they run. */
-import { backups } from './backups.ts';
+import { backups, smallBackups } from './backups.ts';
 import { closedGets, closedPuts } from './closed.ts';
 import { cold } from './cold.ts';
 import { distant } from './distant.ts';
@@ -49,6 +49,7 @@ export const FAMILIES: readonly Family[] = [
   keys,
   recovery,
   backups,
+  smallBackups,
   failover,
   slowDisk,
   distant,
