@@ -19,11 +19,20 @@ export function waitText(
     return `${address} has the backups of another cluster than the survivors'. ${TWO_CLUSTERS}`;
   }
   if (reason !== 'owner') return '';
+  const { host, members = [] } = look?.records[0] ?? {};
+  const remedy =
+    members.length === 0
+      ? 'give both the same volume as HOLDFAST_DATA, or run them as replicas'
+      : 'let them reach each other, with the same `discover` and secret';
+  const deadlock =
+    '. If a deploy stops that instance only once this one is ready, each waits for the other: ' +
+    `stop that one now. For later deploys, ${remedy}. See docs/reference/hosts.md`;
+  // A living owner's record may get one mark between two heartbeats.
+  const mayLive = (look?.markCount ?? 0) <= 1;
   return (
-    `${address} belongs to a cluster on ${look?.records[0]?.host}, whose leader this process ` +
+    `${address} belongs to a cluster on ${host}, whose leader this process ` +
     `does not find. It goes on once that has stopped, or has been silent for ` +
-    `${SILENCE_MS.empty / 1_000} s, as after a crash. If it still runs, check \`discover\` and ` +
-    '`data`'
+    `${SILENCE_MS.empty / 1_000} s, as after a crash${mayLive ? deadlock : ''}`
   );
 }
 

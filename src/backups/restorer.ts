@@ -6,6 +6,7 @@ import {
   messageOf,
   MIB,
   NewerFormatError,
+  NO_HAND_OVER,
   yieldedText,
 } from '../base/index.ts';
 import type { LogStore } from '../log-store/index.ts';
@@ -31,7 +32,7 @@ const LOSSES = {
   none: 'It is final: no write is lost',
   disks: 'It is final: it has all writes, unless the former disks have run without this storage',
   reverted: '`holdfast snapshot revert` has chosen it: writes after it are given up',
-  unknown: 'It is not final, or a later cluster has run: writes after it are lost',
+  unknown: `It is not final, or a later cluster has run: writes after it are lost. ${NO_HAND_OVER}`,
 } as const;
 type Loss = keyof typeof LOSSES;
 

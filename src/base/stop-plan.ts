@@ -111,3 +111,9 @@ export function longestSnapshotMs(stopTimeoutMs: number = DEFAULT_STOP_TIMEOUT_M
 export function workerLimitMs({ handOverMs }: StopPlan, stopTimeoutMs: number): number {
   return handOverMs + stopTimeoutMs + TERMINATE_MARGIN_MS;
 }
+
+/** What a process logs if it follows one that was killed. */
+export const NO_HAND_OVER: string =
+  'A process with data has ended without a hand-over, so locks and jobs that it may have had ' +
+  'pause until they expire. If that was a deploy, give each process SIGTERM and 30 s to stop: ' +
+  'see docs/reference/hosts.md';

@@ -2,27 +2,14 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Variables } from '../settings/variable-names.ts';
+import { platformOf } from './platforms.ts';
 import { isLocalPreview } from './vite.ts';
-
-/** A variable that each platform sets in the processes that it runs. */
-const PLATFORMS = {
-  KUBERNETES_SERVICE_HOST: 'Kubernetes',
-  ECS_CONTAINER_METADATA_URI_V4: 'Amazon ECS',
-  ECS_CONTAINER_METADATA_URI: 'Amazon ECS',
-  AWS_LAMBDA_FUNCTION_NAME: 'AWS Lambda',
-  K_SERVICE: 'Cloud Run',
-  CLOUD_RUN_JOB: 'Cloud Run',
-  FLY_MACHINE_ID: 'Fly.io',
-  RENDER_SERVICE_ID: 'Render',
-  RAILWAY_REPLICA_ID: 'Railway',
-  DYNO: 'Heroku',
-  VERCEL_REGION: 'Vercel',
-};
 
 /** Returns what shows that this process runs in production, if anything does. */
 export function signOfProduction(variables: Variables): string | undefined {
-  const [variable, platform] = Object.entries(PLATFORMS).find(([one]) => variables[one]) ?? [];
-  if (variable !== undefined) return `on ${platform} (${variable} is set)`;
+  const platform = platformOf(variables);
+  const variable = platform?.signs.find((one) => variables[one]);
+  if (platform !== undefined) return `on ${platform.name} (${variable} is set)`;
   if (isLocalPreview()) return undefined;
   if (!variables['NODE_ENV'] && isBuiltSvelteKit()) return 'from a build of SvelteKit';
   return variables['NODE_ENV']?.trim() === 'production' ? 'with NODE_ENV=production' : undefined;
@@ -33,4 +20,9 @@ function isBuiltSvelteKit(): boolean {
   const main = process.argv[1] ?? '.';
   const folder = basename(main) === 'index.js' ? join(main, '..') : main;
   return ['handler.js', 'client/_app'].every((name) => existsSync(join(folder, name)));
+}
+
+/** Whether this is the server that Nuxt builds, with Nitro. That sets no NODE_ENV either. */
+export function isBuiltNitro(): boolean {
+  return '_importMeta_' in globalThis;
 }

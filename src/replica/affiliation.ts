@@ -1,5 +1,5 @@
 /** The cluster to which a replica belongs, and what follows when it meets another one. */
-import { HoldfastError, isRecovered, wasRecoveredFrom } from '../base/index.ts';
+import { HoldfastError, isRecovered, NO_HAND_OVER, wasRecoveredFrom } from '../base/index.ts';
 import type { Environment, NodeId, OutdatedBy } from '../node/index.ts';
 import type { NodePosition, OfferResponse, Voter } from '../transport/index.ts';
 import type { ReplicaSettings } from './contract.ts';
@@ -169,7 +169,7 @@ export class Affiliation {
     this.#surveysUntilMs = undefined;
     this.boundId = '';
     const text = `${why}: this replica replaces the cluster ${clusterId} by one with its own data`;
-    environment.log('warn', `${text}. Writes that only lost voters had are gone`);
+    environment.log('warn', `${text}. Writes that only lost voters had are gone. ${NO_HAND_OVER}`);
   }
 
   /** Makes this replica, which is one of two voters, the only one. */
@@ -178,7 +178,7 @@ export class Affiliation {
     const text =
       'the other voter is gone for good. This replica has all its writes, and continues as the ' +
       'only voter. Start another replica for redundancy';
-    this.#parts.environment.log('warn', text);
+    this.#parts.environment.log('warn', `${text}. ${NO_HAND_OVER}`);
   }
 
   /** Call it when the store is emptied. With '', the replica is like a new one. */

@@ -118,6 +118,7 @@ test('[FRAMEWORK-4] a second replica of one cluster in a process causes a warnin
 for (const [setting, remedy] of [
   ['', /in node\.afterShutdown/],
   ["process.env.NEXT_RUNTIME = 'nodejs';", /NEXT_MANUAL_SIG_HANDLE=true/],
+  ['globalThis._importMeta_ = {};', /NITRO_SHUTDOWN_NO_FORCE_EXIT=1/],
 ] as const) {
   test(`[SHUTDOWN-20] another listener and its exit are reported: ${remedy.source}`, async () => {
     await using program = new Program(`${setting}

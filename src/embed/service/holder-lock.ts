@@ -19,7 +19,7 @@ import { serveSocket } from './holder-socket.ts';
 import type { StoreLock } from './shared-store.ts';
 
 type Downtime = NonNullable<ServerHooks['downtime']>;
-type Stop = Pick<Downtime, 'sessions'> & { readonly date: number };
+type Stop = Pick<Downtime, 'sessions'> & { readonly date: number; readonly wasKilled?: boolean };
 
 /** A holder touches its lock four times a second, so one that was killed has ended by then. */
 const HEARTBEAT_MARGIN_MS = 1_000;
@@ -67,7 +67,7 @@ export class HolderLock {
     this.#withdraw(
       heartbeatAt === undefined
         ? undefined
-        : { date: heartbeatAt + HEARTBEAT_MARGIN_MS, sessions: [] },
+        : { date: heartbeatAt + HEARTBEAT_MARGIN_MS, sessions: [], wasKilled: true },
     );
     return this.#held(lock);
   }
@@ -118,6 +118,11 @@ export class HolderLock {
     const stop = this.#lastStop();
     if (stop === undefined) return { ms: 0, sessions: [] };
     return { ms: Math.max(0, Math.floor(dateNow() - stop.date)), sessions: stop.sessions };
+  }
+
+  /** Whether the former holder has ended without a stop. `endDowntime` forgets it. */
+  get followsKill(): boolean {
+    return this.#lastStop()?.wasKilled === true;
   }
 
   #lastStop(): Stop | undefined {

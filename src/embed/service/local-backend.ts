@@ -8,11 +8,13 @@ import type { LogStore } from '../../log-store/index.ts';
 import { projectData } from '../../log-store/lock/holder-file.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
+import { containerLaunchers, lacksVolume } from '../container.ts';
 import { nodeCode } from '../node-loader.ts';
-import { signOfProduction } from '../production.ts';
+import { isBuiltNitro, signOfProduction } from '../production.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
+import { checkLocal } from './hosting.ts';
 import { describeData, locationLog, storeForChecks } from './store-option.ts';
 import { isTest } from './variables.ts';
 
@@ -31,6 +33,7 @@ export function asLocal(
   const store = storeForChecks(options.store);
   const resolved = resolveOptions({ ...setup, store });
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
+  if (!isTest(process.env)) checkHost(path, options, log);
   const place = describeData(path, options.store);
   return {
     mode: 'local',
@@ -51,6 +54,17 @@ export function asLocal(
       return await openLocal({ path, setup, stores, resolved, createUntil, client, log }, events);
     },
   };
+}
+
+function checkHost(path: string, { store, backups }: ServiceOptions, log: NodeLogger): void {
+  const warning = checkLocal(process.env, {
+    path,
+    // An instance of a store keeps its data elsewhere.
+    lacksVolume: typeof store !== 'object' && lacksVolume(path),
+    hasBackups: backups !== undefined,
+    isContainer: containerLaunchers() !== undefined,
+  });
+  if (warning !== undefined) log.write('warn', warning);
 }
 
 function asGiven(store: LogStore) {
@@ -81,7 +95,7 @@ function createInProject(path: string, log: NodeLogger): void {
     const text = `${dataDirectoryError(path, error).message}. HOLDFAST_DATA sets another directory`;
     throw new HoldfastError('data-directory', text, { cause: error });
   }
-  if (!isNew || signOfProduction(process.env) === undefined) return;
+  if (!isNew || (signOfProduction(process.env) === undefined && !isBuiltNitro())) return;
   const remedy = 'If a deploy replaces that folder, set HOLDFAST_DATA to one that stays';
   log.write('warn', `this service starts without data, in ${path}. ${remedy}`);
 }

@@ -1,6 +1,6 @@
 /** Gives a shared store its real lock, node and connections. */
 import type { AutoBackups } from '../../backups/index.ts';
-import { NEWEST_LEVEL } from '../../base/index.ts';
+import { NEWEST_LEVEL, NO_HAND_OVER } from '../../base/index.ts';
 import { endpointsOf } from '../../client/connect.ts';
 import { ClusterPin } from '../../client/link/cluster-pin.ts';
 import { pause } from '../../client/time/waiting.ts';
@@ -72,8 +72,9 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
       const store = await stores.prepare(lock.servedUntil());
       const downtime = lock.downtime();
       await start.prepare(store, downtime.ms, signal);
-      lock.endDowntime();
       const localStage = signOfProduction(process.env) === undefined ? 'development' : 'production';
+      if (lock.followsKill && localStage === 'production') log.write('warn', NO_HAND_OVER);
+      lock.endDowntime();
       const hooks = { downtime, offlineRenewals, environment, localStage } as const;
       const { node, server } = await startWithParts(
         { ...setup, store, signal, isBackground: true },

@@ -9,8 +9,8 @@ import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
 import type { Variables } from '../../settings/variable-names.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
-import { signOfProduction } from '../production.ts';
 import type { ServiceOptions, ServiceStatus } from './api.ts';
+import { checkDevelopment } from './hosting.ts';
 import { describeInstance } from './store-option.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
@@ -102,20 +102,6 @@ export function isBuild(variables: Variables): boolean {
 export function isTest(variables: Variables): boolean {
   const isTestFile = /(\b|_)(test|spec)s?\b/.test(relative('.', process.argv[1] ?? '.'));
   return variables['NODE_ENV'] === 'test' || (!!variables['NODE_TEST_CONTEXT'] && isTestFile);
-}
-
-function checkDevelopment(variables: Variables): void {
-  // Docker Compose sets no variable of its own.
-  const hasSecret = variables['HOLDFAST_SECRET'] || variables['HOLDFAST_SECRET_FILE'];
-  const sign = signOfProduction(variables) ?? (hasSecret ? 'with a secret' : undefined);
-  if (sign === undefined) return;
-  throw invalid(
-    `this process runs ${sign}, so set HOLDFAST_DISCOVER. Otherwise each machine or container ` +
-      'would have its own locks, and run every job. For several of them, set ' +
-      'HOLDFAST_DISCOVER=dns:NAME:7400 and HOLDFAST_SECRET. For a single machine, set ' +
-      'HOLDFAST_DISCOVER=local. For a cluster elsewhere, set HOLDFAST_ENDPOINTS. See ' +
-      'docs/developers/how-to/production.md',
-  );
 }
 
 function invalid(message: string): HoldfastError {

@@ -1,4 +1,5 @@
 /** Warns of other listeners of the shutdown's signals, which may end the process too early. */
+import { isBuiltNitro } from '../production.ts';
 import { isLocalPreview } from '../vite.ts';
 import type { Participant } from './participant.ts';
 
@@ -10,6 +11,9 @@ const HARMLESS = [
   /sveltekit:shutdown/,
 ];
 const isHarmless = (one: unknown): boolean => HARMLESS.some((known) => known.test(String(one)));
+
+/** Matches the listener of Nuxt's server, which closes its port, and by default exits. */
+const NITRO = /^function call\(\)/;
 
 const named = new WeakSet<object>();
 
@@ -23,6 +27,8 @@ function exitRemedy(): string {
   const remedy =
     'Close your server in node.onShutdown() and your databases in node.afterShutdown(), and ' +
     'leave the exit to Holdfast';
+  if (isBuiltNitro() && !process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'])
+    return 'Start Nuxt with NITRO_SHUTDOWN_NO_FORCE_EXIT=1, which leaves the exit to Holdfast';
   if (process.env['NEXT_RUNTIME'] === undefined) return remedy;
   return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;
 }
@@ -38,7 +44,8 @@ export function warnOfOtherListeners({ settings, log }: Participant, own: unknow
   for (const signal of settings.signals) {
     for (const listener of otherListeners(signal, own)) {
       const source = String(listener).replaceAll(/\s+/g, ' ');
-      if (named.has(listener)) continue;
+      const onlyDrains = process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'] && NITRO.test(source);
+      if (onlyDrains || named.has(listener)) continue;
       named.add(listener);
       const found = `${signal} has another listener, \`${listener.name || source.slice(0, 60)}\``;
       const risk = 'If it ends the process, running jobs and the hand-over are cut off';

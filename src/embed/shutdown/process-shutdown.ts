@@ -10,6 +10,7 @@ import { clearTimeout, MAX_TIMER_MS, printToStderr } from '../../system/index.ts
 import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
 import { otherListeners, reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
 import type { Participant, StartedNode } from './participant.ts';
+import { warnOfShortStops } from './short-stops.ts';
 
 /**
  * `disconnect` is how the primary of `node:cluster` asks a worker to end. pm2 sends a `message` in
@@ -47,6 +48,7 @@ async function startParticipant<Node extends StartedNode>(
   start: (signal: AbortSignal) => Promise<Node>,
 ): Promise<Node> {
   if (isShuttingDown) return await never();
+  if (participants.size === 0) warnOfShortStops(participant);
   participants.add(participant);
   updateListeners();
   try {

@@ -1,0 +1,102 @@
+/** The hosting platforms that a process can recognize, and what their deploys allow. */
+import type { Variables } from '../settings/variable-names.ts';
+
+/**
+ * Where the processes of one machine (`local`) keep their data and locks through a deploy.
+ *
+ * - `never`: instances come and go side by side, and share no disk.
+ * - `with-disk`: without a disk, the old instance stops only once the new one is ready.
+ * - `enforced-by-disk`: the platform runs a service with a disk as one instance.
+ * - `one-instance`: the user must keep the service to one instance at a time.
+ */
+export type LocalRule = 'never' | 'with-disk' | 'enforced-by-disk' | 'one-instance';
+
+export interface Platform {
+  readonly name: string;
+  /** The platform sets one of these in the processes that it runs. */
+  readonly signs: readonly string[];
+  readonly local: LocalRule;
+  /** Which variables a service needs there. */
+  readonly remedy: string;
+  /** The variable with the seconds between the signal and the kill, if the default has none. */
+  readonly graceVariable?: string;
+}
+
+const AS_CLIENT =
+  'Run the same program on servers that stay up, and set HOLDFAST_ENDPOINTS to their addresses, ' +
+  'with their HOLDFAST_SECRET';
+const ON_VOLUME =
+  'For a single instance with a volume, set HOLDFAST_DISCOVER=local, and HOLDFAST_DATA to a ' +
+  'folder on that volume';
+
+function asReplicas(name: string): string {
+  return `Set HOLDFAST_DISCOVER=dns:${name}:7400, HOLDFAST_SECRET and HOLDFAST_BACKUPS`;
+}
+
+function platformsFor(variables: Variables): readonly Platform[] {
+  const flyName = `${variables['FLY_APP_NAME'] || 'APP'}.internal`;
+  const renderName = variables['RENDER_DISCOVERY_SERVICE'] || 'SERVICE-discovery';
+  const railwayName = variables['RAILWAY_PRIVATE_DOMAIN'] || 'SERVICE.railway.internal';
+  const privateSpaceName = variables['HEROKU_DNS_FORMATION_NAME'];
+  const hasNoPort = ['worker', 'cron'].includes(variables['RENDER_SERVICE_TYPE'] ?? '');
+  return [
+    {
+      name: 'Amazon ECS',
+      signs: ['ECS_CONTAINER_METADATA_URI_V4', 'ECS_CONTAINER_METADATA_URI'],
+      local: 'one-instance',
+      remedy: `${asReplicas('NAME')}, also for one task. NAME is the service's in Cloud Map`,
+    },
+    {
+      name: 'Fly.io',
+      signs: ['FLY_MACHINE_ID'],
+      local: 'one-instance',
+      remedy: `${asReplicas(flyName)}, and auto_stop_machines = "off" in fly.toml. ${ON_VOLUME}`,
+    },
+    {
+      name: 'Render',
+      signs: ['RENDER_SERVICE_ID'],
+      local: hasNoPort ? 'enforced-by-disk' : 'with-disk',
+      remedy: hasNoPort
+        ? `Set HOLDFAST_ENDPOINTS to the replicas of a web or private service. ${ON_VOLUME}`
+        : `${asReplicas(renderName)}. ${ON_VOLUME}`,
+    },
+    {
+      name: 'Railway',
+      signs: ['RAILWAY_REPLICA_ID'],
+      local: 'enforced-by-disk',
+      remedy: `${asReplicas(railwayName)}. ${ON_VOLUME}`,
+      graceVariable: 'RAILWAY_DEPLOYMENT_DRAINING_SECONDS',
+    },
+    {
+      name: 'Heroku',
+      signs: ['DYNO'],
+      local: 'one-instance',
+      remedy: privateSpaceName
+        ? asReplicas(privateSpaceName)
+        : 'For a single dyno without preboot, set HOLDFAST_DISCOVER=local and ' +
+          `HOLDFAST_BACKUPS=s3://BUCKET/NAME. Several dynos cannot reach each other. ${AS_CLIENT}`,
+    },
+    // The platforms above may run on Kubernetes, and Knative on it sets the variable of Cloud Run.
+    {
+      name: 'Kubernetes',
+      signs: ['KUBERNETES_SERVICE_HOST'],
+      local: 'one-instance',
+      remedy: `${asReplicas('NAME')}, also for one pod. NAME is that of a headless Service`,
+    },
+    { name: 'Cloud Run', signs: ['CLOUD_RUN_JOB'], local: 'one-instance', remedy: AS_CLIENT },
+    { name: 'Cloud Run', signs: ['K_SERVICE'], local: 'never', remedy: AS_CLIENT },
+    { name: 'AWS Lambda', signs: ['AWS_LAMBDA_FUNCTION_NAME'], local: 'never', remedy: AS_CLIENT },
+    { name: 'Vercel', signs: ['VERCEL_REGION'], local: 'never', remedy: AS_CLIENT },
+  ];
+}
+
+export function platformOf(variables: Variables): Platform | undefined {
+  return platformsFor(variables).find(({ signs }) => signs.some((one) => variables[one]));
+}
+
+/** Whether a platform's tool runs the program on a laptop, with that platform's variables. */
+export function isEmulated(variables: Variables): boolean {
+  const signs = ['AWS_SAM_LOCAL', 'IS_OFFLINE', 'IS_LOCAL', 'FUNCTIONS_EMULATOR', 'NETLIFY_DEV'];
+  if (signs.some((one) => variables[one])) return true;
+  return variables['VERCEL_REGION'] === 'dev1' || variables['NODE_ENV'] === 'development';
+}

@@ -1,0 +1,62 @@
+/** Decides at a start whether a service's variables can outlast the next deploy of its host. */
+import { HoldfastError } from '../../base/index.ts';
+import type { Variables } from '../../settings/variable-names.ts';
+import { isEmulated, platformOf } from '../platforms.ts';
+import { signOfProduction } from '../production.ts';
+
+const HOSTS = 'See docs/reference/hosts.md';
+const ANY_HOST =
+  'For a single machine, set HOLDFAST_DISCOVER=local, and HOLDFAST_DATA to a folder or volume ' +
+  'that a deploy keeps. For several, set HOLDFAST_DISCOVER=dns:NAME:7400, HOLDFAST_SECRET and ' +
+  'HOLDFAST_BACKUPS. For a cluster elsewhere, set HOLDFAST_ENDPOINTS';
+const SEPARATE = 'have its own locks, and run every job';
+
+/** Where the processes of one machine keep their data. */
+export interface LocalPlace {
+  readonly path: string;
+  readonly lacksVolume: boolean;
+  readonly hasBackups: boolean;
+  /** Whether this process is the main program of a container. */
+  readonly isContainer: boolean;
+}
+
+/**
+ * Call it if no variable or option chooses a mode.
+ * @throws HoldfastError `invalid-argument` in production
+ */
+export function checkDevelopment(variables: Variables): void {
+  // Docker Compose sets no variable of its own.
+  const hasSecret = variables['HOLDFAST_SECRET'] || variables['HOLDFAST_SECRET_FILE'];
+  const sign = signOfProduction(variables) ?? (hasSecret ? 'with a secret' : undefined);
+  if (sign === undefined) return;
+  const platform = isEmulated(variables) ? undefined : platformOf(variables);
+  const rule = `this process runs ${sign}, so set HOLDFAST_DISCOVER or HOLDFAST_ENDPOINTS`;
+  const harm = `Otherwise each machine or container would ${SEPARATE}`;
+  const remedy = platform?.remedy ?? ANY_HOST;
+  throw new HoldfastError('invalid-argument', `${rule}. ${harm}. ${remedy}. ${HOSTS}`);
+}
+
+/**
+ * Returns a warning if the data or locks of one machine are at risk on this host.
+ * @throws HoldfastError `invalid-argument` where no deploy can keep them
+ */
+export function checkLocal(variables: Variables, place: LocalPlace): string | undefined {
+  const platform = isEmulated(variables) ? undefined : platformOf(variables);
+  const { path, lacksVolume, hasBackups, isContainer } = place;
+  if (platform === undefined && !isContainer) return undefined;
+  const { name, local, remedy = ANY_HOST } = platform ?? {};
+  const advice = `${remedy}. ${HOSTS}`;
+  if (local === 'never' || (local === 'with-disk' && lacksVolume)) {
+    const where = local === 'never' ? name : `${name} without a disk at ${path}`;
+    const why = 'a deploy runs the new instance beside the old one, and the two share no folder';
+    const rule = `HOLDFAST_DISCOVER=local cannot work on ${where}: ${why}`;
+    throw new HoldfastError('invalid-argument', `${rule}. ${advice}`);
+  }
+  if (lacksVolume && !hasBackups) {
+    return `the data in ${path} are on no volume, so they end with this container. ${advice}`;
+  }
+  if (!lacksVolume && local !== 'one-instance') return undefined;
+  const rule = 'holds here only for one instance, which a deploy stops before it starts the next';
+  const harm = hasBackups ? 'wait for this one, and never be ready' : SEPARATE;
+  return `HOLDFAST_DISCOVER=local ${rule}. A second instance would ${harm}. ${advice}`;
+}

@@ -1,0 +1,59 @@
+/** What a start says on each platform. `test:hosts` has real containers. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkDevelopment, checkLocal } from '../../src/embed/service/hosting.ts';
+
+const FLY = { FLY_MACHINE_ID: '1', FLY_APP_NAME: 'shop' };
+const RENDER = { RENDER_SERVICE_ID: '1', KUBERNETES_SERVICE_HOST: '127.0.0.1' };
+const RAILWAY = { RAILWAY_REPLICA_ID: '1', RAILWAY_PRIVATE_DOMAIN: 'shop.railway.internal' };
+const ONLY_CLIENTS = /^(?!.*(=local|=dns)).*set HOLDFAST_ENDPOINTS/;
+
+test("[SERVICE-50] the start's error has the remedy of its platform", () => {
+  for (const [variables, remedy] of [
+    [FLY, /dns:shop\.internal:7400.*with a volume/],
+    [{ ...RENDER, RENDER_DISCOVERY_SERVICE: 'shop-discovery' }, /on Render.*dns:shop-discovery/],
+    [RAILWAY, /dns:shop\.railway\.internal:7400/],
+    [{ DYNO: 'web.1' }, /^(?!.*=dns).*=local and HOLDFAST_BACKUPS/],
+    [{ DYNO: 'web.1', HEROKU_DNS_FORMATION_NAME: 'web.shop' }, /dns:web\.shop:7400/],
+    [{ ECS_CONTAINER_METADATA_URI: 'set' }, /^(?!.*=local).*Cloud Map/],
+    [{ KUBERNETES_SERVICE_HOST: '127.0.0.1' }, /^(?!.*=local).*headless/],
+    [{ K_SERVICE: 'shop' }, ONLY_CLIENTS],
+    [{ AWS_LAMBDA_FUNCTION_NAME: 'shop' }, ONLY_CLIENTS],
+    [{ VERCEL_REGION: 'fra1' }, ONLY_CLIENTS],
+    [{ VERCEL_REGION: 'dev1' }, /=local/],
+    [{ NODE_ENV: 'production' }, /=local, and HOLDFAST_DATA.*=dns/],
+  ] as const) {
+    assert.throws(() => checkDevelopment(variables), remedy);
+  }
+});
+
+function verdictOf(...call: Parameters<typeof checkLocal>): string {
+  try {
+    const warning = checkLocal(...call);
+    return warning === undefined ? 'fine' : /no volume|one instance/.exec(warning)![0];
+  } catch (error) {
+    assert.match(String(error), /local cannot work/);
+    return 'rejected';
+  }
+}
+
+test('[SERVICE-50] `local` is rejected where no deploy works, and warns where one may not', () => {
+  const places = [
+    { lacksVolume: false, hasBackups: false },
+    { lacksVolume: true, hasBackups: true },
+    { lacksVolume: true, hasBackups: false },
+  ];
+  for (const [variables, isContainer, expected] of [
+    [{}, false, ['fine', 'fine', 'fine']],
+    [{}, true, ['fine', 'one instance', 'no volume']],
+    [FLY, false, ['one instance', 'one instance', 'no volume']],
+    [RAILWAY, true, ['fine', 'one instance', 'no volume']],
+    [RENDER, true, ['fine', 'rejected', 'rejected']],
+    [{ ...RENDER, RENDER_SERVICE_TYPE: 'worker' }, true, ['fine', 'one instance', 'no volume']],
+    [{ K_SERVICE: 'shop' }, true, ['rejected', 'rejected', 'rejected']],
+    [{ K_SERVICE: 'shop', FUNCTIONS_EMULATOR: 'true' }, false, ['fine', 'fine', 'fine']],
+  ] as const) {
+    const found = places.map((one) => verdictOf(variables, { ...one, path: '/data', isContainer }));
+    assert.deepEqual(found, expected, JSON.stringify(variables));
+  }
+});
