@@ -1,0 +1,43 @@
+/** The rows of docs/reference/hosts.md, with the defaults that each host documents. */
+import { randomBytes } from 'node:crypto';
+
+/** `/run/volume` and `/run/bucket` outlast the containers. */
+const VOLUME = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: '/run/volume' };
+const BUCKET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_BACKUPS: '/run/bucket' };
+const SECRET = { HOLDFAST_SECRET: randomBytes(32).toString('hex') };
+export const REPLICAS = {
+  ...SECRET,
+  HOLDFAST_DISCOVER: 'dns:shop.internal:7400',
+  HOLDFAST_BACKUPS: '/run/bucket',
+};
+const CLIENTS = { ...SECRET, HOLDFAST_ENDPOINTS: 'shop.internal:7400' };
+
+const DOCKER = { graceMs: 10_000 };
+const FLY = { signs: { FLY_MACHINE_ID: '1' }, graceMs: 5_000, signal: 'SIGINT', dns: 'ipv6' };
+const RAILWAY = { signs: { RAILWAY_REPLICA_ID: '1' }, graceMs: 0, dns: 'ipv6' };
+const RENDER = { signs: { RENDER_SERVICE_ID: '1' }, graceMs: 30_000 };
+const HEROKU = { signs: { DYNO: 'web.1' }, graceMs: 30_000 };
+const ECS = { signs: { ECS_CONTAINER_METADATA_URI_V4: 'set' }, graceMs: 30_000, dns: 'healthy' };
+const CLOUD_RUN = { signs: { K_SERVICE: 'shop' }, graceMs: 10_000 };
+
+/** `deploy` names a function in `deploys.mjs`. */
+export const KINDS = {
+  'Compose, web and worker': { ...DOCKER, variables: VOLUME, size: 2, deploy: 'stopFirst' },
+  'Compose, replicas': { ...DOCKER, variables: REPLICAS, size: 3, deploy: 'stopFirst' },
+  'Kamal, one': { ...DOCKER, variables: VOLUME, size: 1, deploy: 'overlap' },
+  'Kamal, several': { ...DOCKER, variables: VOLUME, size: 2, deploy: 'overlap' },
+  'Fly.io, one': { ...FLY, variables: VOLUME, size: 1, deploy: 'inPlace' },
+  'Fly.io, two': { ...FLY, variables: REPLICAS, size: 2, deploy: 'inPlace' },
+  'Fly.io, three': { ...FLY, variables: REPLICAS, size: 3, deploy: 'inPlace' },
+  'Railway, one': { ...RAILWAY, variables: VOLUME, size: 1, deploy: 'stopFirst' },
+  'Railway, several': { ...RAILWAY, variables: REPLICAS, size: 3, deploy: 'overlap' },
+  'Render, one': { ...RENDER, variables: VOLUME, size: 1, deploy: 'stopFirst' },
+  'Render, several': { ...RENDER, variables: REPLICAS, size: 3, deploy: 'overlap' },
+  'Heroku, one': { ...HEROKU, variables: BUCKET, size: 1, deploy: 'stopFirst' },
+  'Heroku, several': { ...HEROKU, variables: CLIENTS, size: 2, deploy: 'stopFirst' },
+  'ECS, one': { ...ECS, variables: REPLICAS, size: 1, deploy: 'overlap' },
+  'ECS, several': { ...ECS, variables: REPLICAS, size: 3, deploy: 'overlap' },
+  'Cloud Run': { ...CLOUD_RUN, variables: CLIENTS, size: 2, deploy: 'overlap' },
+};
+
+export const QUICK = ['Compose, replicas', 'Kamal, one', 'Fly.io, two', 'Heroku, one', 'ECS, one'];

@@ -1,0 +1,37 @@
+/** What the first start in a container says about the next deploy. */
+import assert from 'node:assert/strict';
+import { until } from '../../dist/test/support/until.js';
+import { KINDS } from './kinds.mjs';
+import { Container, PATIENCE } from './platform.mjs';
+
+const VOLUME = KINDS['Kamal, one'].variables;
+const BUCKET = KINDS['Heroku, one'].variables;
+const RAILWAY = { ...VOLUME, RAILWAY_REPLICA_ID: '1' };
+const NOTHING = /^(?![^]*(hosts\.md|like a crash))/;
+
+/** The variables, the command, and what the log must match. */
+const STARTS = [
+  [VOLUME, undefined, NOTHING],
+  [VOLUME, ['npm', 'start'], /starts with `npm`.*CMD \["node", "server.mjs"\]/],
+  [VOLUME, ['sh', '-c', 'node server.mjs; true'], /starts with `sh`/],
+  [VOLUME, ['sh', '-c', 'node server.mjs & trap "kill $!; wait" TERM; wait'], NOTHING],
+  [RAILWAY, undefined, /Set RAILWAY_DEPLOYMENT_DRAINING_SECONDS=30/],
+  [{ ...RAILWAY, RAILWAY_DEPLOYMENT_DRAINING_SECONDS: '30' }, undefined, NOTHING],
+  [{ NODE_ENV: '' }, undefined, /they end with this container/],
+];
+
+export async function checkWarnings() {
+  for (const [variables, command, expected] of STARTS) {
+    const one = await new Container(variables, { command }).ready();
+    assert.match(one.log, expected);
+  }
+  const rejected = new Container({ ...BUCKET, RENDER_SERVICE_ID: '1' });
+  assert.equal(await rejected.ended, 1);
+  assert.match(rejected.log, /local cannot work on Render without a disk/);
+
+  const old = await new Container(BUCKET).ready();
+  const next = new Container(BUCKET);
+  await until('the wait is named', () => next.log.includes('each waits for the other'), PATIENCE);
+  await old.stop(30_000);
+  await next.ready();
+}
