@@ -52,7 +52,14 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/wire',
     'src/transport',
   ],
-  'src/client': ['src/base', 'src/system', 'src/protocol', 'src/registry/schema', 'src/wire'],
+  'src/client': [
+    'src/base',
+    'src/metrics',
+    'src/system',
+    'src/protocol',
+    'src/registry/schema',
+    'src/wire',
+  ],
   'src/gateways/http': [
     'src/gateways/http2',
     'src/base',

@@ -12,8 +12,8 @@ export const DEFAULT_STOP_TIMEOUT_MS = 10_000;
 
 /** The longest time of each short step. */
 export const STOP_STEP_MS = {
-  /** A job's handler ends after its signal has aborted. Then its run ends without it. */
-  abortedJob: 2_000,
+  /** A function of the user ends after its signal has aborted. Then it is abandoned. */
+  abortedFunction: 2_000,
   /** The node records which effects were cut off. */
   recordEffects: 500,
   /** The last reports about effects wait for a majority, which may have stopped too. */
@@ -32,6 +32,8 @@ export const STOP_STEP_MS = {
 
 /** Effects get this long, however little time the stop has. */
 const MIN_EFFECTS_MS = 2_000;
+/** The part of `handOver` that aborted effects must leave for the change of roles. */
+const ROLE_CHANGE_MS = 3_000;
 /** The part of `stopTimeoutMs` that neither effects nor a snapshot may use on their own. */
 const RESERVE_MS = 4_000;
 /** The part that they may not use together. It is for the last transfer, and for closing. */
@@ -49,6 +51,8 @@ export interface StopSettings {
   readonly jobsDrainMs?: number | undefined;
   /** The option `drainTimeout`, if the service has yet to drain. */
   readonly serviceDrainMs?: number;
+  /** What the service has left of `drainTimeout`. Functions that still run may use it. */
+  readonly drainLeftMs?: number;
 }
 
 /** The deadlines of a stop, in ms from now. */
@@ -65,14 +69,15 @@ export interface StopPlan {
 
 export function stopPlan(settings: StopSettings): StopPlan {
   const { handOverMs = 0, stopTimeoutMs = DEFAULT_STOP_TIMEOUT_MS } = settings;
-  const { jobsDrainMs, serviceDrainMs = 0 } = settings;
-  const jobsMs = jobsDrainMs === undefined ? 0 : jobsDrainMs + STOP_STEP_MS.abortedJob;
-  // `stopTimeoutMs` begins when these three have ended.
-  const drainedMs = Math.max(serviceDrainMs, jobsMs, handOverMs);
+  const { jobsDrainMs, serviceDrainMs = 0, drainLeftMs = 0 } = settings;
+  const jobsMs = jobsDrainMs === undefined ? 0 : jobsDrainMs + STOP_STEP_MS.abortedFunction;
+  // `stopTimeoutMs` begins when these have ended.
+  const drainedMs = Math.max(serviceDrainMs, drainLeftMs, jobsMs, handOverMs);
   const isReplica = settings.handOverMs !== undefined;
   const shareMs = isReplica ? handOverLateMs(handOverMs) : longestSnapshotMs(stopTimeoutMs);
+  const ownMs = Math.max(shareMs, MIN_EFFECTS_MS);
   // Effects go on while the service drains, unless a hand-over is about to move the leadership.
-  const effectsMs = (handOverMs > 0 ? 0 : serviceDrainMs) + Math.max(shareMs, MIN_EFFECTS_MS);
+  const effectsMs = handOverMs > 0 ? ownMs : Math.max(serviceDrainMs + ownMs, drainLeftMs);
   const recordedMs = effectsMs + STOP_STEP_MS.recordEffects;
   return {
     effectsMs,
@@ -92,6 +97,18 @@ export function planAfter(plan: StopPlan, passedMs: number, other: StopPlan = pl
     snapshotMs: left('snapshotMs'),
     exitMs: left('exitMs'),
   };
+}
+
+/**
+ * Returns how long a node keeps leading after it has aborted its effects, if they still run. The
+ * next leader would begin them again.
+ */
+export function abortedEffectsMs(plan: StopPlan, settings: StopSettings): number {
+  const limitMs =
+    settings.handOverMs === undefined
+      ? plan.snapshotMs - STOP_STEP_MS.recordEffects
+      : plan.handOverMs - ROLE_CHANGE_MS;
+  return Math.max(0, Math.min(limitMs - plan.effectsMs, STOP_STEP_MS.abortedFunction));
 }
 
 /**

@@ -160,7 +160,7 @@ export async function connectAndReach(settings: ConnectSettings): Promise<Holdfa
 /** The client of a node in the same process. */
 export interface NodeBoundClient extends HoldfastClient {
   readonly jobs: ClientJobs;
-  readonly candidates: RegistryClient['candidates'];
+  readonly functions: RegistryClient['functions'];
   /** See `EmbeddedParts.nodeFailed`. */
   nodeFailed(why: string): void;
 }
@@ -355,8 +355,8 @@ class ClusterClient implements NodeBoundClient {
     return { link: client.#link, open: client.#open };
   }
 
-  get candidates(): RegistryClient['candidates'] {
-    return this.registry.candidates;
+  get functions(): RegistryClient['functions'] {
+    return this.registry.functions;
   }
 
   get jobs(): ClientJobs {

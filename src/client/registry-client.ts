@@ -47,6 +47,7 @@ import type {
 } from './api/watches.ts';
 import { ClientLimits } from './calls/cluster-limits.ts';
 import { RegistryCalls } from './calls/registry-calls.ts';
+import type { RunningFunctions } from './calls/running-functions.ts';
 import { authors, changes } from './history/changes.ts';
 import { compact } from './history/compact.ts';
 import { timeline } from './history/timeline.ts';
@@ -323,9 +324,8 @@ export class RegistryClient implements Registry {
     return this.#calls.revision(options);
   }
 
-  /** Resolves when no function of `withLock` runs, or after `forMs`. */
-  lockFunctionsEnd(forMs: number): Promise<void> {
-    return this.#lockCalls.functionsEnd(forMs);
+  get functions(): RunningFunctions {
+    return this.#calls.functions;
   }
 
   close(): Promise<void> {
@@ -340,15 +340,18 @@ export class RegistryClient implements Registry {
     // Jobs drain first, since their handlers may hold locks.
     const jobs = this.jobs.stop();
     if (this.jobs.worker.drainMs !== undefined) await jobs;
-    const leaders = this.candidates.stop();
-    const functions = this.#lockCalls.abort();
+    const { functions, sessions } = this.#calls;
     // Await only if needed: meanwhile the registry accepts calls, which those functions may make.
-    if (functions !== undefined) await functions;
-    if (leaders !== undefined) await leaders;
+    if (functions.isDraining) await functions.finishDrain();
+    functions.stop();
+    this.#lockCalls.abort();
+    if (functions.holdLocks) {
+      for (const session of await functions.abandon()) sessions.leaveToCluster(session);
+    }
     this.#updates.close();
     this.#maps.close();
     this.#tables.close();
-    await this.#calls.sessions.close(this.#lockCalls.close());
+    await sessions.close(this.#lockCalls.close());
     this.#members.close();
     this.#calls.link.close();
   }

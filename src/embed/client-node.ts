@@ -20,7 +20,7 @@ import { handOverMs } from './replica/options.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
 
 export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable> &
-  Pick<NodeBoundClient, 'nodeFailed' | 'jobs' | 'candidates'>;
+  Pick<NodeBoundClient, 'nodeFailed' | 'jobs' | 'functions'>;
 
 /** The clock and the network of a node's client. A simulation replaces them. */
 export interface ClientNodeEnvironment {

@@ -36,10 +36,10 @@ export interface LocalMachine {
 }
 
 /**
- * Lets running work end for `forMs` at most, and then records its outcomes. It may be called again
- * with a shorter time.
+ * Lets running work end for `forMs` at most. Then it aborts that work, waits up to `abortedMs` for
+ * its end, and records its outcomes. It may be called again with shorter times.
  */
-export type Finish = (forMs: number) => Promise<void>;
+export type Finish = (forMs: number, abortedMs?: number) => Promise<void>;
 
 /** The options of `effects` that the node's thread enforces. */
 export interface EffectLimits {
@@ -126,16 +126,16 @@ export class LocalMachines {
    * Waits for the work registered with `beforeStop`, while the node can still record its results.
    * Returns undefined if there is no such work. A later call can shorten the wait.
    */
-  stop(forMs: number): Promise<void> | undefined {
-    const boundedMs = Math.min(forMs, MAX_TIMER_MS - STOP_STEP_MS.recordEffects);
+  stop(forMs: number, abortedMs: number): Promise<void> | undefined {
+    const boundedMs = Math.min(forMs, MAX_TIMER_MS - abortedMs - STOP_STEP_MS.recordEffects);
     const hasWork = this.#finishing.size > 0 && !this.#stopping.signal.aborted;
-    return hasWork ? this.#finish(boundedMs) : undefined;
+    return hasWork ? this.#finish(boundedMs, abortedMs) : undefined;
   }
 
-  async #finish(forMs: number): Promise<void> {
-    const limitMs = forMs + STOP_STEP_MS.recordEffects;
+  async #finish(forMs: number, abortedMs: number): Promise<void> {
+    const limitMs = forMs + abortedMs + STOP_STEP_MS.recordEffects;
     const cancel = this.#timers.setTimer(limitMs, () => this.#stopping.abort());
-    const finished = Promise.all(Array.from(this.#finishing, (finish) => finish(forMs)));
+    const finished = Promise.all(Array.from(this.#finishing, (finish) => finish(forMs, abortedMs)));
     await Promise.race([finished, once(this.#stopping.signal, 'abort')]);
     cancel();
     this.#stopping.abort();

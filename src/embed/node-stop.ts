@@ -1,5 +1,5 @@
 /** The order of a stop. Each kind of node supplies its steps, and `stopPlan` their deadlines. */
-import { planAfter, SharedCall, stopPlan } from '../base/index.ts';
+import { abortedEffectsMs, planAfter, SharedCall, stopPlan } from '../base/index.ts';
 import type { StopPlan, StopSettings } from '../base/index.ts';
 import type { RegistryClient } from '../client/registry-client.ts';
 import type { Leaderships } from './leaderships.ts';
@@ -8,7 +8,7 @@ import type { LocalMachines } from './local-machines.ts';
 /** The work that a program does through its node. */
 interface ProgramWork {
   /** Returns undefined until the node has one. `close` waits for jobs, and releases locks. */
-  readonly client: () => Pick<RegistryClient, 'jobs' | 'candidates' | 'close'> | undefined;
+  readonly client: () => Pick<RegistryClient, 'jobs' | 'functions' | 'close'> | undefined;
   readonly effects: Pick<LocalMachines, 'stop'>;
   readonly leaderships: Pick<Leaderships, 'end'>;
 }
@@ -62,29 +62,31 @@ export class NodeStop {
     if (program !== undefined && plan.handOverMs > 0) void this.#beginHandOver(program);
   }
 
-  /** Stops the calls of `Election.lead`, as a drain of the service. */
-  async stopLeading(forMs: number): Promise<void> {
-    await this.#steps.program?.client()?.candidates.drain(forMs);
+  /** Stops the calls of `Election.lead`, and makes `stop` wait up to `forMs` for any function. */
+  drainFunctions(forMs: number): void {
+    this.#steps.program?.client()?.functions.drain(forMs);
   }
 
   /** @param handOverMs replaces a replica's option `handOver`, and bounds the drain of jobs */
   async stop(handOverMs?: number): Promise<void> {
     const { program, leave } = this.#steps;
-    const jobs = program?.client()?.jobs;
+    const { jobs, functions } = program?.client() ?? {};
     if (handOverMs !== undefined) jobs?.worker.abortIn(handOverMs);
     const drained = jobs?.stop();
     const jobsDrainMs = jobs?.worker.isRunning === true ? jobs.worker.drainMs : undefined;
     const own = this.#settings.handOverMs;
     const given = { handOverMs: own === undefined ? own : (handOverMs ?? own), jobsDrainMs };
-    const plan = this.shorten(stopPlan({ ...this.#settings, ...given }));
+    const drainLeftMs = functions?.drainLeftMs ?? 0;
+    const plan = this.shorten(stopPlan({ ...this.#settings, ...given, drainLeftMs }));
     // Await only if needed: after any `await`, the node would accept calls made right after `stop`.
     if (program !== undefined) {
       if (jobsDrainMs !== undefined) this.#steps.hurryBackups?.();
-      // Jobs drain beside the hand-over: one after the other, they would outlast the grace period.
-      if (jobsDrainMs !== undefined && plan.handOverMs > 0) {
+      const hasWork = jobsDrainMs !== undefined || functions?.isDraining === true;
+      // Work drains beside the hand-over: in sequence, they would outlast the grace period.
+      if (hasWork && plan.handOverMs > 0) {
         await Promise.all([drained, this.#beginHandOver(program)]);
       }
-      await this.#close(program, this.#left.effectsMs);
+      await this.#close(program, this.#stopEffects(program));
     }
     await leave(this.#left);
   }
@@ -93,7 +95,7 @@ export class NodeStop {
   async ended(): Promise<void> {
     const { program } = this.#steps;
     const { effectsMs } = stopPlan({ ...this.#settings, handOverMs: 0 });
-    if (program !== undefined) await this.#close(program, effectsMs);
+    if (program !== undefined) await this.#close(program, program.effects.stop(effectsMs, 0));
   }
 
   /** Begins to follow a plan. If a stop has begun already, its deadlines can only come closer. */
@@ -109,17 +111,21 @@ export class NodeStop {
     return planAfter(plan, this.#steps.now() - atMs);
   }
 
+  #stopEffects({ effects }: ProgramWork): Promise<void> | undefined {
+    const plan = this.#left;
+    return effects.stop(plan.effectsMs, abortedEffectsMs(plan, this.#settings));
+  }
+
   async #beginHandOver(program: ProgramWork): Promise<void> {
     // The hand-over moves the leadership, which would abort the running effects.
-    await program.effects.stop(this.#left.effectsMs);
+    await this.#stopEffects(program);
     program.leaderships.end();
     const { handOverMs } = this.#left;
     if (handOverMs > 0 && !this.isClosing) this.#steps.announceLeaving?.(handOverMs);
   }
 
   /** Closes the client before the node, so that its sessions end while it reaches the cluster. */
-  #close(program: ProgramWork, effectsMs: number): Promise<void> {
-    const effects = program.effects.stop(effectsMs);
+  #close(program: ProgramWork, effects: Promise<void> | undefined): Promise<void> {
     return this.#closing.run(async () => {
       if (effects !== undefined) await effects;
       program.leaderships.end();

@@ -1,6 +1,7 @@
 /** Metrics of the whole process, which a node shares with the program that embeds it. */
 import { getHeapStatistics } from 'node:v8';
 import { lacksDescriptors } from '../base/index.ts';
+import { workMetrics } from '../client/calls/work-metrics.ts';
 import { counter, gauge, type Metric, type Sample } from '../metrics/index.ts';
 
 /**
@@ -37,6 +38,7 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
         'first, in seconds since 1970. Absent without TLS.',
       certificateEnd === undefined ? [] : [{ value: certificateEnd / 1000 }],
     ),
+    ...workMetrics(),
   ];
 }
 

@@ -168,3 +168,39 @@ test('[LOCK-302] subscriptions and notices that begin in an outage outlast it', 
   await time.until(notices.close());
   assert.equal((await time.until(notice)).done, true);
 });
+
+test('[LOCK-304] with onError, a leader resigns, backs off, and campaigns again', async () => {
+  const harnessed = raised();
+  const { time, registry } = harnessed;
+  time.random = () => 0.999;
+  const pauses: number[] = [];
+  const queues: Promise<readonly unknown[]>[] = [];
+  let failedAtMs = time.now();
+  const work = async (): Promise<void> => {
+    const terms = pauses.push(Math.round((time.now() - failedAtMs) / 1000));
+    if (terms === 8) await sleep(harnessed, 61_000);
+    if (terms <= 8) throw new Error('the feed is away');
+  };
+  const onError = (): void => {
+    failedAtMs = time.now();
+    queues.push(registry.lockQueue('n'));
+  };
+  const lead = registry.election('n').lead('a', work, { onError });
+  await time.advance(160_000);
+  assert.deepEqual(pauses, [0, 1, 2, 4, 8, 16, 30, 30, 1]);
+  assert.deepEqual((await Promise.all(queues)).flat(), []);
+  await time.until(Promise.all([registry.close(), lead]));
+});
+
+test('[LOCK-304] onError gets the errors of campaigns, and may throw itself', async (t) => {
+  t.mock.method(process, 'emitWarning', () => undefined);
+  const { time, registry } = raised();
+  const election = registry.election('n');
+  const wrong = election.lead('a', () => undefined, { onError: 'log' as never });
+  await assert.rejects(wrong, /onError must be a function/);
+  t.mock.method(election, 'campaign', () => Promise.reject(new Error('denied')));
+  const onError = t.mock.fn(() => assert.fail('the logger is broken'));
+  const lead = election.lead('a', () => undefined, { onError });
+  await eventually(time, 'two errors', () => onError.mock.callCount() === 2);
+  await time.until(Promise.all([registry.close(), lead]));
+});

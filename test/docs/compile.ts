@@ -11,6 +11,8 @@ declare const node: import('holdfast').HoldfastNode;
 declare const client: import('holdfast/client').HoldfastClient;
 declare const registry: import('holdfast').Registry;
 declare module 'pg';
+declare module 'pino';
+declare module '@opentelemetry/api';
 declare module 'express';
 declare module 'express-*';
 declare module 'hono';

@@ -163,3 +163,16 @@ test('a sign-in code works once, for ten minutes, and not after five guesses', a
   );
   assert.deepEqual(lines, ['true false', 'false', 'false', 'true']);
 });
+
+test("[LOCK-304] the leader's listing outlives an error of its work", async () => {
+  const lines = await linesOf(
+    TEST_SERVICE,
+    'let terms = 0;',
+    listing('elections-and-semaphores', '.lead(').replace(
+      /\/\/ Do the leader.*/,
+      "if (++terms < 3) throw new Error('the feed is away');",
+    ),
+    "await node.advance('1m'); console.log(terms);",
+  );
+  assert.deepEqual(lines, ['3']);
+});

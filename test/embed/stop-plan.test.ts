@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { planAfter, stopPlan, workerLimitMs } from '../../src/base/index.ts';
+import { planAfter, stopPlan, workerLimitMs, abortedEffectsMs } from '../../src/base/index.ts';
 import type { StopPlan, StopSettings } from '../../src/base/index.ts';
 import type { ClientJobs } from '../../src/client/jobs/jobs.ts';
 import { workSettings } from '../../src/client/jobs/options.ts';
@@ -80,6 +80,12 @@ test('[SHUTDOWN-9] slow effects leave time for the snapshot, within any stopTime
   }
 });
 
+test('[SHUTDOWN-31] aborted effects get only the time that later steps can spare', () => {
+  const all = [FIXED, REPLICA, { ...REPLICA, handOverMs: 8_000 }, { ...REPLICA, handOverMs: 0 }];
+  const times = all.map((settings) => abortedEffectsMs(stopPlan(settings), settings));
+  assert.deepEqual(times, [1_500, 2_000, 0, 0]);
+});
+
 test('[SHUTDOWN-9] time and a later plan only shorten a plan', () => {
   const plan = { effectsMs: 10, handOverMs: 20, snapshotMs: 30, exitMs: 40 };
   const other = { effectsMs: 99, handOverMs: 99, snapshotMs: 5, exitMs: 99 };
@@ -90,7 +96,7 @@ test('[SHUTDOWN-9] time and a later plan only shorten a plan', () => {
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 /** A node with a running effect, whose steps only take notes. */
-function notedNode(settings: StopSettings, hasJob = false) {
+function notedNode(settings: StopSettings, hasJob = false, isDraining = false) {
   const [effect, job] = [0, 1].map(() => {
     let end!: () => void;
     return { ended: new Promise<void>((resolve) => (end = resolve)), end: () => end() };
@@ -105,7 +111,7 @@ function notedNode(settings: StopSettings, hasJob = false) {
   const stopper = new NodeStop(settings, {
     now: () => clock.ms,
     program: {
-      client: () => ({ jobs, close, candidates: undefined as never }),
+      client: () => ({ jobs, close, functions: { isDraining } as never }),
       effects: { stop: (ms) => (note(`effects ${ms}`), effect!.ended) },
       leaderships: { end: () => note('end leaderships') },
     },
@@ -159,4 +165,12 @@ test('[SHUTDOWN-10] the time of a stop runs from the signal, and only gets short
   assert.equal(steps.at(-1), 'leave 12000 20000');
   await stopper.stop(0);
   assert.deepEqual(steps.slice(-3), ['abort jobs in 0', 'effects 2000', 'leave 0 8000']);
+});
+
+test('[SHUTDOWN-30] a replica hands over while its client waits for a function', async () => {
+  const { stopper, steps, effect, endAt } = notedNode(REPLICA, false, true);
+  stopper.prepare(stopper.planAtSignal(10_000));
+  void stopper.stop();
+  await endAt(effect, 1_000);
+  assert.equal(steps.at(-1), 'announce 19000');
 });

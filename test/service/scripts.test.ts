@@ -305,6 +305,21 @@ describe('deploys of a service', { concurrency: 2 }, () => {
     assert.equal(await run(counts, { ...strict, ...restores }), '3');
   });
 
+  test('[SHUTDOWN-30] SIGTERM lets a payment under a lock finish and release it', async (t) => {
+    const { start, run } = project(t);
+    const server = start(`await node.start();
+      await registry.withLock('payments/7', async ({ signal }) => {
+        console.log('charged');
+        await new Promise((resolve) => node.onShutdown(resolve));
+        await sleep(300, undefined, { signal });
+        console.log('marked', await registry.increment('paid'));
+      });`);
+    await server.prints('charged');
+    assert.deepEqual(await server.kill('SIGTERM'), [0, null]);
+    assert.equal(server.seen.out, 'charged\nmarked 1\n');
+    assert.equal(await run("console.log((await registry.lockQueue('payments/7')).length)"), '0');
+  });
+
   test('[SERVICE-12] a later listener of SIGTERM is named, and finishes', async (t) => {
     const server = project(t).start(`${SERVER}
       process.once('SIGTERM', async function flush() {

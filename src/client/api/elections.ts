@@ -69,6 +69,11 @@ export interface LeadOptions extends Pick<
 > {
   /** Stops the candidate. A leader resigns once its function has ended. */
   readonly signal?: AbortSignal;
+  /**
+   * Receives each error of the function, and of a campaign that cannot succeed. The candidate has
+   * resigned by then. It campaigns again after a delay that doubles from about 1 to 30 s.
+   */
+  readonly onError?: ((error: unknown) => unknown) | undefined;
 }
 
 /** The work of a leader. Its `signal` also aborts when `lead` is stopped. */
@@ -92,9 +97,10 @@ export interface Election {
    * of `body` aborts, even if `body` returns earlier. After a loss it waits for `body` to end, and
    * campaigns again, through any outage.
    *
-   * Resolves once `options.signal` or the close of the client has stopped it. Rejects if a campaign
-   * cannot succeed, as with `denied`. If `body` throws while it leads, it resigns and rejects,
-   * unless that is Holdfast's error for an outage or a loss: then it warns, and campaigns again.
+   * Resolves once `options.signal` or the close of the client has stopped it. Set `onError`:
+   * without it, this call rejects if a campaign cannot succeed, as with `denied`. If `body` throws
+   * while it leads, it then resigns and rejects too, unless that is Holdfast's error for an outage
+   * or a loss: then it warns, and campaigns again.
    *
    * In a service it campaigns only after `start`, and a later call for the same election replaces
    * it. A shutdown stops it at once, and gives `body` the `drainTimeout`.

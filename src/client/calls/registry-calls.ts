@@ -36,6 +36,7 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
+import { RunningFunctions } from './running-functions.ts';
 import { WriteQueue, type Numbered } from './write-queue.ts';
 
 /**
@@ -59,6 +60,7 @@ export type { Applied, Prepared };
  * share one instance. `docs/internals/decisions/exactly-once.md` lists which layer retries what.
  */
 export class RegistryCalls {
+  readonly functions: RunningFunctions;
   readonly link: Link;
   readonly environment: ClientEnvironment;
   readonly settings: RegistrySettings;
@@ -79,6 +81,7 @@ export class RegistryCalls {
   ) {
     this.link = link;
     this.environment = environment;
+    this.functions = new RunningFunctions(environment);
     this.settings = settings;
     this.#writes = this.#newQueue();
     link.onRestore?.(() => {

@@ -1,19 +1,20 @@
 /** `Election.lead`: a candidate that campaigns again after every loss. */
-import { HoldfastError, messageOf } from '../../base/index.ts';
-import { checkOnRead, onAbort } from '../../system/index.ts';
+import { HoldfastError, jitteredBackoffMs, messageOf, type Backoff } from '../../base/index.ts';
+import { callGuarded, checkOnRead, onAbort } from '../../system/index.ts';
 import type { Value } from '../api/common.ts';
 import type { Election, Leadership, LeadFunction, LeadOptions } from '../api/elections.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
-import { registryClosed } from '../link/errors.ts';
-import { FUNCTIONS_MS } from '../locks/lock-calls.ts';
-import { PendingWork } from '../time/pending-work.ts';
 import { pause, sharedController } from '../time/waiting.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeValue } from '../values/records.ts';
 
 /** The pause between two leaderships, so that a function that fails at once loads no cluster. */
 const PAUSE_MS = 250;
+/** The pause after an error that `onError` has received. */
+const BACKOFF: Backoff = { firstMs: 1_000, maxMs: 30_000 };
+/** After so long without an error, the backoff begins anew. */
+const RECOVERED_MS = 2 * BACKOFF.maxMs;
 /** Errors that report the loss of a session or a lock, or a full cluster. */
 const SETBACKS: ReadonlySet<string> = new Set([
   'session-expired',
@@ -22,13 +23,18 @@ const SETBACKS: ReadonlySet<string> = new Set([
   'state-full',
 ]);
 
+/** One call of `lead`. */
+interface Candidate {
+  readonly campaign: () => Promise<Leadership>;
+  readonly body: LeadFunction;
+  readonly onError: LeadOptions['onError'];
+  /** Aborts when the candidate is stopped. */
+  readonly signal: AbortSignal;
+}
+
 /** The calls of `lead` in one client. */
 export class Candidates {
   readonly #calls: RegistryCalls;
-  readonly #closing = sharedController();
-  readonly #functions = new PendingWork();
-  /** The sessions of the running functions. */
-  readonly #leading = new Set<number>();
   /** In a service: aborts at its `start`, and the latest candidate of each election. */
   #service: { started: AbortController; latest: Map<string, AbortController> } | undefined;
 
@@ -68,73 +74,84 @@ export class Candidates {
       const text = 'lead opens a new session after each loss: omit the option `session`';
       throw new HoldfastError('invalid-argument', text);
     }
-    this.#closing.signal.throwIfAborted();
+    const { onError, ...terms } = options;
+    if (onError !== undefined && typeof onError !== 'function') {
+      throw new HoldfastError('invalid-argument', 'lead: onError must be a function');
+    }
+    const { stopping } = this.#calls.functions;
+    stopping.throwIfAborted();
     const proclaimed = encodeValue(value);
-    const [{ started, latest } = {}, replaced] = [this.#service, new AbortController()];
+    const { started, latest } = this.#service ?? {};
+    const replaced = new AbortController();
     latest?.get(key)?.abort();
     latest?.set(key, replaced);
-    using stop = firstOf([this.#closing.signal, options.signal, replaced.signal]);
+    using stop = firstOf([stopping, options.signal, replaced.signal]);
     const { signal } = stop;
     onAbort(signal, () => latest?.delete(key));
     if (started !== undefined) {
       using due = firstOf([started.signal, signal]);
       await aborted(due.signal);
     }
-    const campaign = (): Promise<Leadership> =>
-      election.campaign(proclaimed, { ...options, signal });
+    const campaign = (): Promise<Leadership> => election.campaign(proclaimed, { ...terms, signal });
+    await this.#stand({ campaign, body, onError, signal });
+  }
+
+  /** Serves one term after the other, until the candidate is stopped. */
+  async #stand(candidate: Candidate): Promise<void> {
+    const { environment } = this.#calls;
+    const { onError, signal } = candidate;
+    let failures = 0;
+    let failedAtMs = -Infinity;
     while (!signal.aborted) {
-      await using leadership = await retryWithBackoff(
-        campaign,
-        this.#calls.environment,
-        signal,
-        mayPass,
-      ).catch((error: unknown) => {
-        if (signal.aborted) return undefined;
-        throw error;
-      });
-      if (leadership !== undefined)
-        await this.#functions.run(() => this.#run(leadership, body, signal));
-      await pause(PAUSE_MS, this.#calls.environment, signal);
+      try {
+        await this.#serve(candidate);
+      } catch (error) {
+        if (onError === undefined) throw error;
+        callGuarded('`onError` of `lead`', () => onError(error));
+        if (environment.now() - failedAtMs > RECOVERED_MS) failures = 0;
+        failedAtMs = environment.now();
+        const delayMs = jitteredBackoffMs(BACKOFF, failures++, environment.random());
+        await pause(delayMs, environment, signal);
+      }
     }
   }
 
+  /** Campaigns, leads for one term, and resigns. */
+  async #serve(candidate: Candidate): Promise<void> {
+    const { environment } = this.#calls;
+    const { campaign, signal } = candidate;
+    const elected = retryWithBackoff(campaign, environment, signal, mayPass);
+    await using leadership = await elected.catch((error: unknown) => {
+      if (signal.aborted) return undefined;
+      throw error;
+    });
+    if (leadership !== undefined) await this.#run(leadership, candidate);
+    await pause(PAUSE_MS, environment, signal);
+  }
+
   /** Resolves once the leadership is lost or stopped, and its function has ended. */
-  async #run(leadership: Leadership, body: LeadFunction, stop: AbortSignal): Promise<void> {
+  async #run(leadership: Leadership, { body, onError, signal: stop }: Candidate): Promise<void> {
+    const { environment, functions } = this.#calls;
     using term = firstOf([leadership.signal, stop]);
     const { signal } = term;
     const { name, session, token } = leadership;
     if (signal.aborted) return;
-    this.#leading.add(session);
+    const fields = { lock: name };
+    const running = { description: `the function that led '${name}'`, fields, session };
+    functions.add(running);
     try {
       await body({ name, session, token, signal, proclaim: leadership.proclaim.bind(leadership) });
       await aborted(signal);
     } catch (error) {
-      // A call of the function may notice an outage or a loss before the signal does.
-      if (!signal.aborted && !mayPass(error)) throw error;
       if (signal.aborted && isEcho(error, signal)) return;
-      this.#calls.environment.warn?.(
-        `the function that led '${name}' has failed: ${messageOf(error)}`,
-      );
+      // A call of the function may notice an outage or a loss before the signal does.
+      const isSetback = signal.aborted || mayPass(error);
+      if (onError !== undefined || !isSetback) throw error;
+      const text = `${running.description} has failed: ${messageOf(error)}`;
+      environment.warn?.(text, { ...fields, error });
     } finally {
-      this.#leading.delete(session);
+      functions.delete(running);
     }
-  }
-
-  /**
-   * Stops all candidates. Returns a promise if functions are running: it resolves when they have
-   * ended, or their time is over. The session of a function that still runs is left to expire.
-   */
-  stop(): Promise<void> | undefined {
-    return this.drain(FUNCTIONS_MS)?.finally(() => {
-      for (const session of this.#leading) this.#calls.sessions.leaveToCluster(session);
-    });
-  }
-
-  /** Stops all candidates, and waits for their functions if any run. Each leads until then. */
-  drain(forMs: number): Promise<void> | undefined {
-    this.#closing.abort(registryClosed());
-    if (this.#functions.isIdle) return undefined;
-    return this.#functions.idleWithin(forMs, this.#calls.environment);
   }
 }
 

@@ -6,6 +6,7 @@ import type { JobRequest } from '../../registry/schema/index.ts';
 import type { RawMachine, RawMachineCommand } from '../api/machines.ts';
 import type { Session } from '../api/sessions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
+import type { RunningFunctions } from '../calls/running-functions.ts';
 import { statusIn } from '../link/link.ts';
 import { machineCalls } from '../machines/raw-machine.ts';
 import { programNamed, type ClientEnvironment } from '../time/environment.ts';
@@ -17,6 +18,8 @@ export type WorkerSession = Pick<Session, 'id' | 'signal' | 'close'>;
 
 export interface JobsHost {
   readonly environment: ClientEnvironment;
+  /** Absent where no process shuts down. */
+  readonly functions?: RunningFunctions;
   /** Names this process to operators. */
   readonly label: string;
   /** How long a stopping worker tries to record its results. */
@@ -32,12 +35,13 @@ export interface JobsHost {
 }
 
 export function hostOf(calls: RegistryCalls): JobsHost {
-  const { environment, settings, link } = calls;
+  const { environment, settings, link, functions } = calls;
   const machine = (name: string): RawMachine => machineCalls(calls, { name, callsOver: (m) => m });
   const program = programNamed(settings.name, environment);
   const { requestTimeoutMs } = settings;
   return {
     environment,
+    functions,
     requestTimeoutMs,
     label: program ? `${program.name} (pid ${program.pid} on ${program.host})` : settings.name,
     machine: machine(JOBS),

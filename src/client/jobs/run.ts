@@ -5,6 +5,8 @@ import { recognizeInAllCopies, type LogFields } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import { callGuarded } from '../../system/index.ts';
 import type { FailedRun, JobRun } from '../api/jobs.ts';
+import type { RunningFunction, RunningFunctions } from '../calls/running-functions.ts';
+import { countAttempt } from '../calls/work-metrics.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { quietText, shownData, withOutput } from './data.ts';
 import type { WorkSettings } from './options.ts';
@@ -25,6 +27,7 @@ recognizeInAllCopies(PermanentError, 'PermanentError');
 
 export interface RunOwner {
   readonly environment: ClientEnvironment;
+  readonly functions: RunningFunctions | undefined;
   readonly settings: WorkSettings;
   /** The signal of the session that claimed the job. */
   readonly session: AbortSignal;
@@ -43,7 +46,7 @@ const SIGNAL: PropertyDescriptor = {
   configurable: true,
 };
 
-export class Run {
+export class Run implements RunningFunction {
   readonly call: JobRun;
   readonly owner: RunOwner;
   readonly #claim: ClaimedJob;
@@ -75,6 +78,14 @@ export class Run {
     };
     Object.defineProperty(call, READ_SIGNAL, { value: () => this.#signal() });
     this.call = Object.defineProperty(call, 'signal', SIGNAL) as JobRun;
+  }
+
+  get description(): string {
+    return `the handler of job ${this.call.id}`;
+  }
+
+  get fields(): LogFields {
+    return { queue: this.owner.settings.name, job: this.call.id };
   }
 
   get isOverdue(): boolean {
@@ -124,13 +135,19 @@ export class Run {
   /** Aborts the signal, and ends the run when its handler does, or a moment later. */
   abort(reason: unknown, event: 'abort' | 'stop' = 'abort'): void {
     if (!this.#on(event)) return;
-    this.#after(STOP_STEP_MS.abortedJob, () => this.#abandon());
+    this.#after(STOP_STEP_MS.abortedFunction, () => this.#abandon());
     this.#abortSignal(reason);
   }
 
   stopIn(delayMs: number): void {
     const text = 'the process is stopping: end the handler. The job returns to its queue';
-    this.#after(delayMs, () => this.abort(new HoldfastError('stopped', text), 'stop'));
+    this.#after(delayMs, () => {
+      const before = this.#phase;
+      this.abort(new HoldfastError('stopped', text), 'stop');
+      if (delayMs === 0 || this.#phase === before) return;
+      const fact = `${this.description} has outlasted the drain, and may run again`;
+      this.owner.environment.warn?.(`${fact}. End it sooner, or raise \`drain\``, this.fields);
+    });
   }
 
   /** Returns whether the event has changed the phase. */
@@ -144,12 +161,8 @@ export class Run {
     this.#atEnd.push(this.owner.environment.setTimer(delayMs, callback));
   }
 
-  get #fields(): LogFields {
-    return { queue: this.owner.settings.name, job: this.call.id };
-  }
-
   #warn(kind: string, text: string, fields?: LogFields): void {
-    this.owner.warn(`${this.owner.settings.name} ${kind}`, text, { ...this.#fields, ...fields });
+    this.owner.warn(`${this.owner.settings.name} ${kind}`, text, { ...this.fields, ...fields });
   }
 
   #timeOut(): void {
@@ -160,7 +173,7 @@ export class Run {
     if (hasOwnTimeout) return this.abort(error);
     if (!this.#on('overrun')) return;
     this.#after(MAX_RUN_MS - timeoutMs, () => this.abort(error));
-    this.#after(STOP_STEP_MS.abortedJob, () => {
+    this.#after(STOP_STEP_MS.abortedFunction, () => {
       if (!this.isOverdue) return;
       const fact = `job ${this.call.id} still runs after ${timeoutMs / 60_000} minutes`;
       const effect =
@@ -193,6 +206,7 @@ export class Run {
     const outcome = outcomeOf(this.#phase, hasThrown || isCut, this.#hasNoticed);
     const cause = isCut ? by.#reason : result;
     const error = this.isOverdue && !this.#hasNoticed ? cause : (this.#reason ?? cause);
+    if (this.#phase === 'abandoned') this.owner.functions?.delete(this);
     this.#on('settle');
     if (outcome === 'done') this.#end(this.#done(result));
     else if (outcome === 'failed') this.#fail(error, 0);
@@ -201,10 +215,12 @@ export class Run {
 
   /** The handler may run until its process has ended, so only a timeout repeats it soon. */
   #abandon(): void {
-    const { session, settings } = this.owner;
+    const { session, settings, functions } = this.owner;
     const { lostDelayMs } = settings.policy;
     const isStop = this.#phase === 'stopping';
     this.#on('abandon');
+    // After a stop or a timeout, the handler has had its time.
+    if (!isStop && session.aborted) functions?.add(this);
     if (isStop) this.#end([this.call.id, this.call.token, 'returned', lostDelayMs]);
     else this.#fail(this.#reason, session.aborted ? lostDelayMs : 0);
   }
@@ -216,7 +232,11 @@ export class Run {
 
   #end(end: EndedRun): void {
     for (const callback of this.#atEnd.splice(0)) callback();
-    this.owner.report(end);
+    const { environment, settings, report } = this.owner;
+    const [, , outcome] = end;
+    const durationMs = environment.now() - this.#startedAtMs;
+    if (outcome !== 'returned') countAttempt(settings.name, durationMs, outcome !== 'done');
+    report(end);
   }
 
   #done(result: unknown): EndedRun {

@@ -279,6 +279,7 @@ export class JobWorker {
   #start(queue: WorkedQueue, { signal }: WorkerSession, claim: ClaimedJob): void {
     const owner: RunOwner = {
       environment: this.#host.environment,
+      functions: this.#host.functions,
       settings: queue.settings,
       session: signal,
       warn: this.#warnings.warn,

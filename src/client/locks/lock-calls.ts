@@ -11,7 +11,7 @@ import { registryClosed } from '../link/errors.ts';
 import { ClientSession } from '../sessions/client-session.ts';
 import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { PendingWork } from '../time/pending-work.ts';
+import type { PendingWork } from '../time/pending-work.ts';
 import { settledWithin } from '../time/waiting.ts';
 import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
@@ -30,8 +30,6 @@ import { type Origin, Warnings } from './warnings.ts';
 const RELEASE_MS = 500;
 /** A function of `withLock` that runs this long before its first `await` counts as blocking. */
 const BLOCKING_MS = 20;
-/** How long `close` waits for the functions of `withLock` and `lead`, once it has aborted them. */
-export const FUNCTIONS_MS = 2_000;
 /** How long `close` waits for the cluster to release locks. The others are left to expire. */
 const RELEASES_MS = 1_000;
 
@@ -47,7 +45,6 @@ export class LockCalls {
   readonly #locks: Locks;
   readonly #work: PendingWork;
   readonly #warnings: Warnings;
-  readonly #functions = new PendingWork();
   #isClosed = false;
 
   constructor(calls: RegistryCalls) {
@@ -85,7 +82,7 @@ export class LockCalls {
     knownOptions('withLock', options);
     const origin = this.#warnings.origin();
     const hold = await this.hold(encodeKey(name, 'name'), 'function', lockRequest(options));
-    const { environment } = this.#calls;
+    const { environment, functions } = this.#calls;
     const { session, token, signal } = hold;
     if (signal.aborted) {
       await this.cleanUp(hold.dispose());
@@ -93,8 +90,11 @@ export class LockCalls {
     }
     const call = (): Promise<T> => body({ name: hold.name, session, token, signal });
     const begunAtMs = environment.now();
+    const description = `the function under lock '${hold.name}'`;
+    const counted = { description, fields: { lock: hold.name }, session };
     // The function may close the client before its first `await`, so it is counted first.
-    const running = this.#functions.run(async () => await this.#warnings.run(hold, origin, call));
+    functions.add(counted);
+    const running = (async () => await this.#warnings.run(hold, origin, call))();
     const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
     let failure: unknown;
     try {
@@ -103,6 +103,7 @@ export class LockCalls {
       failure = error;
       throw error;
     } finally {
+      functions.delete(counted);
       const wasBlocked = beganBlocking || (environment.stallSince?.(begunAtMs) ?? 0) > 0;
       await this.#endAfterFunction(hold, wasBlocked, failure);
     }
@@ -256,27 +257,11 @@ export class LockCalls {
     await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
   }
 
-  /**
-   * Aborts all holds and waits. Returns a promise if functions are running: it resolves when they
-   * have ended, or their time is over. The session of a function that still runs is left to expire.
-   */
-  abort(): Promise<void> | undefined {
+  /** Aborts all holds and waits. */
+  abort(): void {
     this.#locks.closing.abort();
     const reason = registryClosed();
     for (const entry of this.#locks.all()) entry.feed({ type: 'over', life: 'closing', reason });
-    return this.#functions.isIdle ? undefined : this.#awaitFunctions();
-  }
-
-  async functionsEnd(forMs: number): Promise<void> {
-    if (!this.#functions.isIdle) await this.#functions.idleWithin(forMs, this.#calls.environment);
-  }
-
-  async #awaitFunctions(): Promise<void> {
-    const { environment, sessions } = this.#calls;
-    await this.#functions.idleWithin(FUNCTIONS_MS, environment);
-    for (const { state, home } of this.#locks.all()) {
-      if (state.users.some(isRunning)) sessions.leaveToCluster(home.id);
-    }
   }
 
   /**

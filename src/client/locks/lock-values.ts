@@ -77,6 +77,8 @@ export interface LockRequest {
    * waits without a limit.
    */
   readonly mayBlockItself: boolean;
+  /** Set in an election, where a long wait is normal. */
+  readonly isCandidate?: boolean;
 }
 
 /** @throws HoldfastError `invalid-argument` for invalid options */

@@ -5,6 +5,7 @@ import type { ActingSession } from '../calls/acting-session.ts';
 import { addCaller } from '../calls/caller-trace.ts';
 import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
 import { type CommandResult, resultOf } from '../calls/results.ts';
+import { beginLockWait } from '../calls/work-metrics.ts';
 import type { PutCommand } from '../keys/key-writes.ts';
 import { asUnknown, registryClosed } from '../link/errors.ts';
 import { isGone } from '../sessions/client-session.ts';
@@ -72,6 +73,7 @@ export class Attempt {
     const { opened, id } = entry.home;
     const untilMs = calls.environment.now() + waitMs;
     caller.onLoss = (loss) => end.end(errorOf(loss, textOf(entry.name)));
+    let endWait: (() => void) | undefined;
     try {
       end.throwIfEnded();
       if (!this.#call(kind)) await this.#turn(deadlineOf(calls, request));
@@ -98,6 +100,7 @@ export class Attempt {
           calls.environment,
           () => new HoldfastError('lock-timeout', text + hint()),
         );
+        if (!request.isCandidate) endWait = beginLockWait(calls.environment);
         entry.revision = await untilHeld(calls, entry.place(token), end);
       }
       if (opened === undefined && end.error === undefined) {
@@ -119,6 +122,7 @@ export class Attempt {
         isInDoubt && end.error?.code !== 'lock-timeout' ? asUnknown(reason) : reason,
       );
     } finally {
+      endWait?.();
       end.dispose();
     }
   }

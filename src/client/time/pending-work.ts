@@ -19,12 +19,6 @@ export class PendingWork {
     return work.then(this.#resolved, this.#rejected);
   }
 
-  /** Like `add`, but counts the work before it begins. `begin` must not throw. */
-  run<T>(begin: () => Promise<T>): Promise<T> {
-    this.#count++;
-    return begin().then(this.#resolved, this.#rejected);
-  }
-
   /** Like `add`, without another promise. The caller must call `end`. */
   begin(): void {
     this.#count++;

@@ -73,6 +73,7 @@ const hold = { ...waiting, mode: true, limit: true, permits: true } as const;
 const campaign: Names<CampaignOptions> = { ...write, ttl: true, ...waiting };
 const lock: Names<LockOptions> = { ...write, ...hold };
 const lead: Names<LeadOptions> = {
+  onError: true,
   signal: true,
   timeout: true,
   ttl: true,

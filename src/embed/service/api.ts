@@ -101,7 +101,7 @@ export interface HoldfastService extends AsyncDisposable {
   /** Adds a function that closes a database or the like: see `EmbeddedNode.afterShutdown`. */
   afterShutdown(cleanup: () => unknown): void;
   status(): ServiceStatus;
-  /** Returns the metrics of the node in this process; none while only others run one. */
+  /** Returns the metrics of this process's jobs and lock calls, and of its node if it runs one. */
   metrics(): readonly Metric[];
   /** See `EmbeddedNode.leaderships`. A client never leads. */
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership>;

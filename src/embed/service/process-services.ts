@@ -84,7 +84,7 @@ function processHost(
   const shutdown = isMainThread ? resolveShutdown(options.shutdown ?? true) : undefined;
   const drains: [ShutdownHook, Drain][] = isPreview() ? [['onShutdown', endPreview]] : [];
   const besideListeners = (forMs: number): Promise<void> =>
-    service().registry.lockFunctionsEnd(forMs);
+    service().registry.functions.endWithin(forMs);
   const isScript = (): boolean => !service().isServer;
   let started: StartedNode | undefined;
   return {

@@ -1,5 +1,6 @@
 /** Implements `HoldfastService`: a registry that exists at once, and gets its backend later. */
 import { HoldfastError, stopPlan } from '../../base/index.ts';
+import { workMetrics } from '../../client/calls/work-metrics.ts';
 import type { ClientJobs } from '../../client/jobs/jobs.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
 import { DeferredLink } from '../../client/link/deferred-link.ts';
@@ -281,7 +282,7 @@ export class Service implements HoldfastService {
   }
 
   metrics(): readonly Metric[] {
-    return this.#node?.metrics() ?? [];
+    return this.#node?.metrics() ?? workMetrics();
   }
 
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {

@@ -58,9 +58,6 @@ export class Participant {
       this.hasFailed = true;
       this.log.write('error', `afterShutdown: ${messageOf(error)}. Fix the function that threw`);
     });
-    this.#drains.add(() =>
-      node.stopper.stopLeading(Math.min(this.settings.drainTimeoutMs, MAX_TIMER_MS)),
-    );
     if (this.settings.drain !== undefined) this.#drains.add(this.settings.drain);
     void node.stopped.then(() => (this.#node = undefined));
   }
@@ -78,9 +75,10 @@ export class Participant {
     node?.stopper.prepare(node.stopper.planAtSignal(serviceDrainMs));
     const drains = this.#drains;
     if (drains === undefined) return;
-    const { drainTimeoutMs } = this.settings;
+    const drainTimeoutMs = Math.min(this.settings.drainTimeoutMs, MAX_TIMER_MS);
+    node?.stopper.drainFunctions(drainTimeoutMs);
     await new Promise<void>((resolve) => {
-      const cancel = systemTimers.setTimer(Math.min(drainTimeoutMs, MAX_TIMER_MS), () => {
+      const cancel = systemTimers.setTimer(drainTimeoutMs, () => {
         const remedy = 'End open streams in its drain function, or raise shutdown.drainTimeout';
         this.log.write('warn', `the service has not drained in ${drainTimeoutMs} ms. ${remedy}`);
         resolve();

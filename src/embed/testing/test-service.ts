@@ -1,5 +1,6 @@
 /** `testService`: the real client and the real rules, without ports, files or real time. */
 import { checkKnownOptions, optionNames } from '../../base/index.ts';
+import { workMetrics } from '../../client/calls/work-metrics.ts';
 import type { Duration } from '../../client/index.ts';
 import { durationOrZero, invalid } from '../../client/jobs/options.ts';
 import type { OpenEndpoint } from '../../client/link/link.ts';
@@ -152,7 +153,7 @@ class TestHost implements ServiceHost {
         leading,
         localMachines: { registry: () => registry.view },
         status: () => node.status(),
-        metrics: () => node.service.metrics(),
+        metrics: () => [...node.service.metrics(), ...workMetrics()],
         renewCertificates: () => undefined,
       });
       const open: OpenEndpoint = (_address, events) => {

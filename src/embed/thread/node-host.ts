@@ -152,7 +152,9 @@ export class NodeHost implements NodeCalls {
 function readsOf({ node, server, peers }: ServedNode): NodeReads {
   return {
     status: () => node.status(),
-    metrics: () => node.metrics(),
+    // The samples of an instrument are a getter, which a message would leave out.
+    metrics: () =>
+      node.metrics().map(({ name, help, type, samples }) => ({ name, help, type, samples })),
     logLevel: () => node.logLevel,
     certificateExpiresAt: () => node.certificateExpiresAt,
     nodeKeys: () => server?.service.nodeKeys,

@@ -1,5 +1,6 @@
 /** The calls of a node that runs in a Worker, on the program's thread. */
 import { HoldfastError, workerLimitMs, type StopPlan } from '../../base/index.ts';
+import { workMetrics } from '../../client/calls/work-metrics.ts';
 import { embeddedRegistry, othersOverTcp, type EmbeddedParts } from '../../client/embedded.ts';
 import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
@@ -108,7 +109,9 @@ export class ThreadNode extends ClientNode {
   }
 
   metrics(): readonly Metric[] {
-    return this.#link.read('metrics') ?? [];
+    // Jobs run and lock calls wait on this thread.
+    const own = new Map(workMetrics().map((metric) => [metric.name, metric]));
+    return (this.#link.read('metrics') ?? []).map((metric) => own.get(metric.name) ?? metric);
   }
 
   get logLevel(): LogLevel {
@@ -180,7 +183,7 @@ export class ThreadNode extends ClientNode {
     return {
       registry,
       jobs: registry.jobs,
-      candidates: registry.candidates,
+      functions: registry.functions,
       nodeFailed,
       backup,
       machine: (definition) => registry.machine(definition),

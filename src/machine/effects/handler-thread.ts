@@ -33,7 +33,7 @@ interface RunnerCalls {
   /**
    * Called before the node stops, to let running handlers finish: see `HandlingParts.beforeStop`.
    */
-  finish(forMs: number): Promise<void> | undefined;
+  finish(...times: Parameters<Finish>): Promise<void> | undefined;
 }
 
 /**
@@ -42,7 +42,10 @@ interface RunnerCalls {
 export function remoteHandling<E>(port: MessagePort, limits: EffectLimits): Handling<E> {
   const stopped = new AbortController();
   let finish: Finish | undefined;
-  const own: RunnerCalls = { stop: () => stopped.abort(), finish: (ms) => finish?.(ms) };
+  const own: RunnerCalls = {
+    stop: () => stopped.abort(),
+    finish: (...times) => finish?.(...times),
+  };
   const program = new PortCalls<HandlerCalls<E>>(port, own);
   let lastNumber = 0;
   return {
@@ -78,7 +81,7 @@ export async function handleForThread<E>(
   const stop = (): void => runner.notify('stop');
   if (signal?.aborted === true) stop();
   const ignoreAbort = onAbort(signal, stop);
-  const forget = beforeStop((forMs) => runner.call('finish', forMs).catch(() => undefined));
+  const forget = beforeStop((...times) => runner.call('finish', ...times).catch(() => undefined));
   const ignoreExpiry = thread.onLeaseExpiry(() => void handlers.end());
   const { concurrency, timeoutMs, attempts } = handling.settings;
   try {

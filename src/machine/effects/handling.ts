@@ -99,10 +99,13 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     new Promise(
       (resolve) => void work.finally(timers.setDeadline(ms, resolve)).then(() => resolve()),
     );
-  const forget = parts.beforeStop?.(async (forMs) => {
+  const forget = parts.beforeStop?.(async (forMs, abortedMs = 0) => {
     isFinishing = true;
-    await within(forMs, Promise.all(Array.from(runners, (runner) => runner.finish())));
+    const finished = Promise.all(Array.from(runners, (runner) => runner.finish()));
+    await within(forMs, finished);
+    for (const runner of runners) runner.warnOfRunning();
     abort();
+    await within(abortedMs, finished);
     await within(STOP_STEP_MS.reportEffects, close());
   });
   for await (const leadership of parts.leaderships({ signal: stop.signal })) {

@@ -76,6 +76,8 @@ export class EffectRunner<E> {
   readonly #ahead = new Fifo<Job<E>>();
   /** The counted calls without an outcome. `begin` ends the wait for the count's commit. */
   readonly #counted = new Map<Job<E>, { recorded: Promise<void>; begin: () => void }>();
+  /** The effects whose handlers run, until they time out or a stop has named them. */
+  readonly #called = new Set<string>();
   #isHeld = false;
   #retriesGoFirst = false;
   #running = 0;
@@ -159,6 +161,16 @@ export class EffectRunner<E> {
   finish(): Promise<void> {
     this.#isFinishing = true;
     return this.ended();
+  }
+
+  /** Names the handlers whose time to finish is over. */
+  warnOfRunning(): void {
+    const remedy = 'End it sooner, or raise handOver or stopTimeoutMs';
+    for (const effect of this.#called) {
+      const fact = `the handler of effect ${effect} has outlasted the drain, and may run again`;
+      this.#parts.warn(`${fact}. ${remedy}`, { effect });
+    }
+    this.#called.clear();
   }
 
   get #isOver(): boolean {
@@ -251,6 +263,7 @@ export class EffectRunner<E> {
     if (timeout !== undefined) lost.addEventListener('abort', abort);
     const call: EffectCall<E> = { ...pending, attempt: job.attempts + 1, signal };
     let cancelDeadline: (() => void) | undefined;
+    this.#called.add(pending.id);
     try {
       await new Promise<void>((resolve, reject) => {
         const late = (): void => this.#isLate(pending.id, timeout, reject);
@@ -264,6 +277,7 @@ export class EffectRunner<E> {
       if (!lost.aborted) this.#failed(job, error);
       callGuarded('`onError` of `effects`', () => onError(error, call));
     } finally {
+      this.#called.delete(pending.id);
       this.#counted.delete(job);
       cancelDeadline?.();
       lost.removeEventListener('abort', abort);

@@ -1,5 +1,5 @@
-/** The types of a logger as the option `log`. */
-import type { LogFields, Logger, ServiceOptions } from 'holdfast';
+/** The types of a logger as the option `log`, and of the `onError` of `lead`. */
+import type { LeadOptions, LogFields, Logger, ServiceOptions } from 'holdfast';
 
 function loggerWith({ queue, job, lock, machine, effect, error, suppressed }: LogFields): Logger {
   const write = (line: string) => [line, queue, job, lock, machine, effect, error, suppressed];
@@ -11,3 +11,5 @@ export const options: ServiceOptions[] = [
   { log: loggerWith({}) },
   { log: (level, line) => console[level](line) },
 ];
+
+export const ofLead: LeadOptions = { onError: console.error };

@@ -1,0 +1,51 @@
+/** The metrics of the jobs and lock calls of this process, over all its clients. */
+import { gauge, Histogram, LabelledCounter, LabelledHistogram } from '../../metrics/index.ts';
+import type { Metric } from '../../metrics/index.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+
+const BOUNDS = [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600];
+/** Further queues share the empty label, since a program may make up names without end. */
+const MAX_QUEUES = 500;
+
+const queues = new Set<string>();
+const jobDurations = new LabelledHistogram(
+  'holdfast_process_job_duration_seconds',
+  'Duration of the attempts that succeeded or failed in this process.',
+  BOUNDS,
+  'queue',
+);
+const jobFailures = new LabelledCounter(
+  'holdfast_process_job_failures_total',
+  'Attempts that failed in this process.',
+  'queue',
+);
+const lockWaits = new Histogram(
+  'holdfast_process_lock_wait_seconds',
+  'Time that calls of this process waited for a taken lock, whether they got it or not.',
+  BOUNDS,
+);
+let lockWaiters = 0;
+
+export function countAttempt(queue: string, durationMs: number, hasFailed: boolean): void {
+  if (queues.size < MAX_QUEUES) queues.add(queue);
+  const label = queues.has(queue) ? queue : '';
+  jobDurations.observe(label, durationMs / 1000);
+  // A success creates the series, so that Prometheus sees the first failure as an increase.
+  jobFailures.add(label, hasFailed ? 1 : 0);
+}
+
+/** Returns the function that ends the wait. */
+export function beginLockWait(environment: ClientEnvironment): () => void {
+  const sinceMs = environment.now();
+  lockWaiters += 1;
+  return () => {
+    lockWaiters -= 1;
+    lockWaits.observe((environment.now() - sinceMs) / 1000);
+  };
+}
+
+export function workMetrics(): readonly Metric[] {
+  const help = 'Calls of this process that wait for a taken lock.';
+  const waiters = gauge('holdfast_process_lock_waiters', help, lockWaiters);
+  return [jobDurations, jobFailures, lockWaits, waiters];
+}
