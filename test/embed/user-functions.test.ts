@@ -177,10 +177,13 @@ async function observe(trouble: Trouble, kind: Kind, behaviour: Behaviour): Prom
   const sinceMs = time.now();
   const note = (event: string) =>
     events.push(`${event} ${Math.round((time.now() - sinceMs) / 1000)}`);
+  const aborted = () => note('aborted');
   let calls = 0;
   const body: Body = async (call) => {
-    if (++calls > 1) return void events.push('again');
-    const aborted = () => note('aborted');
+    if (++calls > 1) {
+      events.push('again');
+      return;
+    }
     call.signal.addEventListener('abort', aborted);
     await BEHAVIOURS[behaviour](rig, call).finally(() =>
       call.signal.removeEventListener('abort', aborted),

@@ -304,7 +304,9 @@ describe('deploys of a service', { concurrency: 2 }, () => {
     assert.equal(await run(counts, restores), '2');
     assert.equal(await run(counts, { ...strict, ...restores }), '3');
   });
+});
 
+describe('the end of a process of a service', { concurrency: 2 }, () => {
   test('[SHUTDOWN-30] SIGTERM lets a payment under a lock finish and release it', async (t) => {
     const { start, run } = project(t);
     const server = start(`await node.start();

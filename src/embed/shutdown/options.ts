@@ -13,7 +13,10 @@ export interface ShutdownOptions {
    * if the signal arrives before `start` has resolved. `node.onShutdown` adds one later.
    */
   readonly drain?: Drain | undefined;
-  /** How long the service may drain; 10 s by default. Then the node stops in any case. */
+  /**
+   * How long the service, and the functions of `withLock` and `lead`, may take to finish; 10 s by
+   * default. Then the node stops in any case.
+   */
   readonly drainTimeout?: Duration | undefined;
   /** The signals that begin the shutdown: `SIGTERM`, `SIGINT`, and on Windows `SIGBREAK`. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
