@@ -36,6 +36,14 @@ const bugs: readonly Mutant[] = [
     text: "entry.type === 'membership' && this.leaderSide.isActive",
     replacement: 'false',
   },
+  {
+    id: 'share-late-backup',
+    breaks: 'a holder saves its latest writes only after its service has drained',
+    foundBy: 'write-kept',
+    file: 'src/embed/service/local-backups.js',
+    text: 'backups.hurry(Infinity)',
+    replacement: 'undefined',
+  },
 ];
 
 export const shareMutants: readonly Mutant[] = bugs.map((bug) => ({

@@ -1,6 +1,11 @@
 /** Runs the real `Service` and its shared store in a process of the simulated machine. */
+import { AutoBackups } from '../../src/backups/index.ts';
 import { NEWEST_LEVEL, type HoldfastError, type LogLevel } from '../../src/base/index.ts';
 import { Leaderships } from '../../src/embed/leaderships.ts';
+import type { NodeStop } from '../../src/embed/node-stop.ts';
+import type { BackendEvents, OpenBackend } from '../../src/embed/service/backend.ts';
+import { openWithBackups } from '../../src/embed/service/local-backups.ts';
+import { LocalStart } from '../../src/embed/service/local-start.ts';
 import { Service } from '../../src/embed/service/service.ts';
 import { openSharedStore } from '../../src/embed/service/shared-store.ts';
 import type {
@@ -10,6 +15,8 @@ import type {
 } from '../../src/embed/service/shared-store.ts';
 import { NodeLogger } from '../../src/node/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
+import { replayingInto } from '../../src/server/lifecycle/wall-clock.ts';
+import { registryOf } from '../replicas/backups/wiring.ts';
 import { CLUSTER_NAME, registryApplication } from '../simulation/application.ts';
 import { SimulatedNetwork } from '../simulation/network.ts';
 import { SimulatedNode } from '../simulation/node.ts';
@@ -20,12 +27,15 @@ import type { Machine } from './machine.ts';
 
 const ID = 'local' as NodeId;
 const ANY_PORT = '127.0.0.1:0';
+/** With the default interval, a regular backup would often hide that a stop saves none. */
+const BACKUP_EVERY_MS = 60_000;
 
 export interface ProcessParts {
   readonly machine: Machine;
   readonly thread: ProgramThread;
   readonly pid: number;
   readonly log: (level: LogLevel, line: string) => void;
+  readonly started: (stopper: NodeStop) => void;
 }
 
 export function sleep(thread: ProgramThread, ms: number): Promise<void> {
@@ -36,7 +46,7 @@ export function simulatedService(parts: ProcessParts): Service {
   const { machine, thread, log } = parts;
   const store: SharedStoreHost = {
     name: CLUSTER_NAME,
-    path: '.holdfast',
+    path: machine.path,
     environment: thread,
     maxInFlight: 1_000,
     log,
@@ -52,16 +62,53 @@ export function simulatedService(parts: ProcessParts): Service {
       environment: thread,
       timers: thread.timers,
       log: new NodeLogger({ log }),
+      supervise: async (_backend, start) => parts.started((await start()).stopper),
       backend: () => ({
         mode: 'local',
         description: 'shares a simulated store',
         isEphemeral: false,
         stop: { handOverMs: undefined, stopTimeoutMs: undefined },
-        open: (events) => openSharedStore(store, events),
+        open: (events) => open(parts, store, events),
       }),
     },
   );
 }
+
+function open(
+  parts: ProcessParts,
+  host: SharedStoreHost,
+  events: BackendEvents,
+): Promise<OpenBackend> {
+  const { machine, thread } = parts;
+  if (machine.storage === undefined) return openSharedStore(host, events);
+  const storage = machine.storage.clientOf({ id: thread.name, incarnation: thread, clusterId: '' });
+  const clusterName = CLUSTER_NAME;
+  const settings = {
+    clusterName,
+    host: 'here',
+    secrets: [],
+    everyMs: BACKUP_EVERY_MS,
+    maxGrowthBytes: Infinity,
+  };
+  const backups = new AutoBackups(storage, settings, thread, emptyRegistry);
+  let running: StoreNode | undefined;
+  const newMachine = () => replayingInto(emptyRegistry(), thread);
+  const owner = { id: ID, address: ANY_PORT, clusterName, place: host.path, backups, newMachine };
+  const stopNode = (): void => void running?.stop();
+  const start = new LocalStart(
+    { ...owner, restore: undefined, createUntil: Infinity, stopNode },
+    thread,
+  );
+  const startAfterGate = async (signal: AbortSignal): Promise<StoreNode> => {
+    // Each start on a disk with data is a takeover, without downtime.
+    await start.prepare(simulatedStore(machine.disk, thread, machine.world), 0, signal);
+    running = await startNode(parts, backups);
+    return running;
+  };
+  return openWithBackups({ ...host, startNode: startAfterGate }, events, backups);
+}
+
+const emptyRegistry = () => registryOf(registryApplication({}));
 
 async function lockStore({ machine, thread, pid }: ProcessParts): Promise<StoreLock | undefined> {
   const systemCall = (): Promise<void> => sleep(thread, machine.dice.magnitude(0.1, 10));
@@ -88,7 +135,7 @@ async function lockStore({ machine, thread, pid }: ProcessParts): Promise<StoreL
   };
 }
 
-async function startNode(parts: ProcessParts): Promise<StoreNode> {
+async function startNode(parts: ProcessParts, backups?: AutoBackups): Promise<StoreNode> {
   const { machine, thread } = parts;
   const isNew = !machine.disk.image.records.has('head');
   let end!: (why: HoldfastError | undefined) => void;
@@ -105,6 +152,7 @@ async function startNode(parts: ProcessParts): Promise<StoreNode> {
     const why = await Promise.race([stopped, sleep(thread, 5)]);
     if (why) throw why;
   }
+  backups?.attach({ node: node.raft, registry: registryOf(node.application) });
   const hosted: Partial<StoreNode> = {
     address: machine.listen(node),
     status: () => node.raft.status(),

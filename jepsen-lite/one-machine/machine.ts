@@ -1,7 +1,9 @@
 /** What the processes of one machine share: a disk, a lock, the holder's file and the ports. */
+import { messageOf } from '../../src/base/index.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import type { Holder } from '../../src/log-store/lock/holder-file.ts';
 import type { Channel } from '../../src/protocol/index.ts';
+import { SimulatedStorage } from '../replicas/backups/storage.ts';
 import { ClientConnection, type ConnectionHost } from '../simulation/client-connection.ts';
 import { SimulatedDisk } from '../simulation/disk.ts';
 import type { SimulatedNode } from '../simulation/node.ts';
@@ -16,6 +18,10 @@ export class Machine {
   readonly dice: RandomSource;
   readonly violations: Violations;
   readonly disk: SimulatedDisk;
+  /** The storage of backups, if the service has one. */
+  readonly storage: SimulatedStorage | undefined;
+  /** The data directory, whose name is new with each disk. */
+  path = '.holdfast';
   readonly situations: Record<string, number> = {};
   /** The process that has the store's lock. */
   lockedBy: SimulatedProcess | undefined = undefined;
@@ -26,12 +32,29 @@ export class Machine {
   /** Each open connection, with the process of its client. */
   readonly #connections = new Map<ClientConnection, SimulatedProcess>();
 
-  constructor(seed: number) {
+  constructor(seed: number, hasBackups: boolean) {
     this.world = new World(seed, { wakesOnly: true });
     this.dice = new RandomSource(randomFor(seed, 'machine'));
     this.violations = new Violations(() => this.world.now);
     const latency = { minLatencyMs: 0.1, maxLatencyMs: this.dice.magnitude(0.5, 20) };
     this.disk = new SimulatedDisk({ ...latency, isSynchronous: false }, this.dice);
+    this.storage = hasBackups ? new SimulatedStorage(this, false) : undefined;
+  }
+
+  /** Call it when no process runs. */
+  replaceDisk(): void {
+    this.disk.replace(undefined);
+    this.holder = undefined;
+    this.path = `.holdfast-${this.world.count()}`;
+  }
+
+  /** Runs until the reads of a check have ended. */
+  async audit(reads: Promise<void>): Promise<void> {
+    let isDone = false;
+    void reads
+      .catch((error: unknown) => this.violations.report('calls-succeed', messageOf(error)))
+      .then(() => (isDone = true));
+    await this.world.until('the reads of a check', () => isDone);
   }
 
   met(situation: string): void {

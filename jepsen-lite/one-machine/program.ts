@@ -1,6 +1,7 @@
 /** The program of each process: it writes keys, holds locks, runs a schedule, and checks them. */
 import { messageOf } from '../../src/base/index.ts';
 import type { JobRun, Lock } from '../../src/client/index.ts';
+import type { NodeStop } from '../../src/embed/node-stop.ts';
 import type { Service } from '../../src/embed/service/service.ts';
 import { ProgramThread } from '../simulation/programs/thread.ts';
 import { TraceHash } from '../simulation/trace-hash.ts';
@@ -30,7 +31,7 @@ interface Run {
 /** What all programs of a run have seen, and what the present faults excuse. */
 export class Ledger {
   /** The revision of each acknowledged write, by its key. */
-  readonly writes: Map<string, number> = new Map();
+  writes: Map<string, number> = new Map();
   /** The last run of each date. */
   readonly runs: Map<number, Run> = new Map();
   readonly trace: TraceHash = new TraceHash();
@@ -38,6 +39,13 @@ export class Ledger {
   contested: { readonly by: Program; readonly lock: Lock; isUsed: boolean } | undefined;
   /** Whether a freeze or the disk stalls the store for so long that calls and sessions may fail. */
   isStalled = false;
+
+  /** Forgets what a restore may lack: later writes, and the last runs and grants. */
+  rewindTo(writes: Map<string, number>): void {
+    this.writes = writes;
+    this.runs.clear();
+    this.contested = undefined;
+  }
 }
 
 export class Program {
@@ -45,7 +53,8 @@ export class Program {
   readonly thread: ProgramThread;
   readonly service: Service;
   readonly warnings: string[] = [];
-  isStopping = false;
+  /** It goes on with its work while it drains. */
+  phase: 'serving' | 'draining' | 'stopping' = 'serving';
   /** When its last acknowledged write began. */
   wroteAtMs: number = -Infinity;
   /** Since when it has tried to start or to write; Infinity after a success. */
@@ -55,6 +64,8 @@ export class Program {
   readonly #machine: Machine;
   readonly #ledger: Ledger;
   readonly #runs: Run[] = [];
+  /** Undefined until the service has started. */
+  #stopper: NodeStop | undefined;
 
   constructor(machine: Machine, ledger: Ledger, pid: number) {
     const { world } = machine;
@@ -68,6 +79,7 @@ export class Program {
       machine,
       thread,
       pid,
+      started: (stopper) => (this.#stopper = stopper),
       log: (level, line) => {
         thread.log(level, line);
         if (level === 'warn') this.warnings.push(line);
@@ -77,6 +89,22 @@ export class Program {
     thread.defer(() => void this.#main());
   }
 
+  get isStopping(): boolean {
+    return this.phase !== 'serving';
+  }
+
+  /** Takes the steps of a shutdown, in which the service drains for this long. */
+  signal(drainMs: number): void {
+    if (this.isStopping) return;
+    const stopper = this.#stopper;
+    if (stopper === undefined) return this.stop();
+    this.phase = 'draining';
+    this.thread.defer(() => {
+      stopper.prepare(stopper.planAtSignal(drainMs));
+      this.thread.setTimer(drainMs, () => this.stop());
+    });
+  }
+
   kill(isPowerLost = false): void {
     this.#excuseRuns();
     this.#machine.end(this.thread, isPowerLost);
@@ -84,13 +112,25 @@ export class Program {
 
   /** Stops the service. The process may live on, so its end frees nothing. */
   stop(): void {
-    this.isStopping = true;
+    this.phase = 'stopping';
     const stopped = (): void => {
       if (this.#ledger.isStalled) this.#excuseRuns();
       this.thread.log('info', 'has stopped');
       this.thread.end();
     };
     this.thread.defer(() => void this.service.stop().then(stopped));
+  }
+
+  /** Compares the store with the acknowledged writes of all processes. */
+  async checkWrites(): Promise<void> {
+    const { violations } = this.#machine;
+    const { registry } = this.service;
+    const missing = new Map(this.#ledger.writes);
+    for await (const { key, modRevision, version } of registry.records({ prefix: 'key/' })) {
+      if (version > 1) violations.report('write-once', `${key} was written ${version} times`);
+      if (missing.get(key) === modRevision) missing.delete(key);
+    }
+    for (const key of missing.keys()) violations.report('write-kept', `${key} is lost`);
   }
 
   async #main(): Promise<void> {
@@ -103,7 +143,7 @@ export class Program {
   }
 
   async #repeat(maxPauseMs: number, work: () => Promise<void>): Promise<void> {
-    while (!this.isStopping) {
+    while (this.phase !== 'stopping') {
       await this.#attempt(work);
       await sleep(this.thread, maxPauseMs * this.thread.random());
     }

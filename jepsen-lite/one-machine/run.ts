@@ -1,11 +1,13 @@
 /** A simulated run of processes that share one store, in rounds of faults and recovery. */
-import { messageOf } from '../../src/base/index.ts';
 import type { ReplicaRunOptions, ReplicaRunResult } from '../replicas/run.ts';
 import type { DiskFailure } from '../simulation/disk.ts';
+import { DeployRun } from './deploys.ts';
 import { Machine } from './machine.ts';
 import { DATE_EVERY_MS, Ledger, Program } from './program.ts';
 
 const ROUNDS = 8;
+/** Each seed that is a multiple of this is a `DeployRun`. */
+const DEPLOYS_EVERY = 5;
 const POLL_MS = 20;
 /** The longest wait of a write, from the end of the last fault. */
 const TAKEOVER_MS = 1_000;
@@ -29,10 +31,11 @@ export async function runOneMachine({
   seed,
   print,
 }: Omit<ReplicaRunOptions, 'scenario'>): Promise<ReplicaRunResult> {
-  const machine = new Machine(seed);
+  const hasDeploys = seed % DEPLOYS_EVERY === 0;
+  const machine = new Machine(seed, hasDeploys);
   const { world, violations, situations } = machine;
   if (print !== undefined) world.logged = print;
-  const run = new MachineRun(machine);
+  const run = hasDeploys ? new DeployRun(machine) : new MachineRun(machine);
   await run.run();
   const { writes, trace } = run.ledger;
   const size = { nodes: run.size, faults: run.faults, operations: writes.size };
@@ -105,17 +108,36 @@ class MachineRun {
     const ofOne = {
       kill: () => victim?.kill(),
       stop: () => victim?.stop(),
+      cutStop: () => victim && this.#cutStop(victim),
       freeze: () => victim?.thread.pause(world.now + dice.magnitude(10, 2_500), false),
     };
     const others = {
       start: () => this.#start(),
       killAll: () => this.#living.forEach((one) => one.kill()),
       stopAll: () => this.#living.forEach((one) => one.stop()),
+      cutAllStops: () => this.#living.forEach((one) => this.#cutStop(one)),
       powerLoss: () => this.#living.forEach((one) => one.kill(true)),
     };
     const [name, inject] = dice.pick(Object.entries(dice.chance(0.75) ? ofOne : others));
     this.#count(name, name in ofOne ? victim : undefined);
     inject();
+  }
+
+  /** Sends a signal, and kills the process during its drain or one of the later steps. */
+  #cutStop(victim: Program): void {
+    const machine = this.#machine;
+    const { world, dice } = machine;
+    const drainMs = dice.magnitude(1, 1_500);
+    victim.signal(drainMs);
+    const graceMs = dice.chance(0.3)
+      ? dice.between(0, drainMs)
+      : drainMs + dice.magnitude(0.1, 500);
+    world.after(graceMs, () => {
+      if (victim.thread.over) return;
+      machine.met(victim.phase === 'draining' ? 'killedInDrain' : 'killedInStop');
+      machine.note(`FAULT kill ${victim.thread.name}`);
+      victim.kill();
+    });
   }
 
   /** Lets the disk fail, or freezes a process, for up to more than a session's TTL. */
@@ -184,23 +206,14 @@ class MachineRun {
       if (!hasRun()) await world.runUntil(endMs, hasRun);
       if (!hasRun()) violations.report('dates-run', `${new Date(date).toISOString()} has not run`);
     }
-    let isDone = false;
-    void this.#compare(auditor)
-      .catch((error: unknown) => violations.report('calls-succeed', messageOf(error)))
-      .then(() => (isDone = true));
-    await world.until('the last reads', () => isDone);
+    await this.#machine.audit(this.#compare(auditor));
   }
 
-  async #compare({ service: { registry } }: Program): Promise<void> {
+  async #compare(auditor: Program): Promise<void> {
     const { violations } = this.#machine;
-    const missing = new Map(this.ledger.writes);
-    for await (const { key, modRevision, version } of registry.records({ prefix: 'key/' })) {
-      if (version > 1) violations.report('write-once', `${key} was written ${version} times`);
-      if (missing.get(key) === modRevision) missing.delete(key);
-    }
-    for (const key of missing.keys()) violations.report('write-kept', `${key} is lost`);
+    await auditor.checkWrites();
     for (const { pid, ownLock } of this.#living) {
-      const [first] = await registry.lockQueue(`own/${pid}`);
+      const [first] = await auditor.service.registry.lockQueue(`own/${pid}`);
       if (ownLock === undefined || first?.token === ownLock.token) continue;
       violations.report('lock-kept', `p${pid} does not hold its lock`);
     }

@@ -58,6 +58,9 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/auth/auth-tokens.ts': 'randomBytes',
     'src/server/auth/client-login.ts': 'randomBytes',
   },
+  'simulated services may create a store at any date': {
+    'src/embed/service/local-start.ts': 'dateNow',
+  },
   'the simulated store replaces the id': { 'src/embed/restore.ts': 'randomUUID' },
   'simulated clients log in with tokens, not with passwords': {
     'src/server/auth/password-cache.ts': 'randomBytes performance.now',

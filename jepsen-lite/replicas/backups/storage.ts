@@ -13,6 +13,9 @@ export const PRIVATE = 'private';
 const MAX_DELAY_MS = 2_000;
 const THROTTLE_MS = 1_000;
 
+type Surroundings = Pick<FleetView, 'world' | 'dice' | 'violations' | 'met' | 'note'>;
+type Caller = Pick<SimulatedReplica, 'id' | 'incarnation' | 'clusterId'>;
+
 interface SavedState {
   readonly index: number;
   readonly bytes: Uint8Array;
@@ -20,13 +23,13 @@ interface SavedState {
 
 export class SimulatedStorage {
   /** Returns the fault of a call. `name` is empty for a list. */
-  faultOf: (caller: SimulatedReplica, name: string) => StorageFault | undefined = () => undefined;
+  faultOf: (caller: Caller, name: string) => StorageFault | undefined = () => undefined;
   faults = 0;
   /** When a call last had a fault. */
   faultAtMs: number = -Infinity;
   /** When the upload of a final backup last began. */
   finalAtMs: number = -Infinity;
-  readonly #fleet: FleetView;
+  readonly #fleet: Surroundings;
   readonly #latencyMs: number;
   readonly #files = new Map<string, Uint8Array>();
   readonly #damaged = new Set<string>();
@@ -36,7 +39,7 @@ export class SimulatedStorage {
   readonly #throttlesKeys: boolean;
   readonly #writtenAtMs = new Map<string, number>();
 
-  constructor(fleet: FleetView, throttlesKeys: boolean) {
+  constructor(fleet: Surroundings, throttlesKeys: boolean) {
     this.#throttlesKeys = throttlesKeys;
     this.#fleet = fleet;
     this.#latencyMs = fleet.dice.magnitude(2, 150);
@@ -80,7 +83,7 @@ export class SimulatedStorage {
   }
 
   /** Returns one process's client. A request that it has sent takes effect despite an abort. */
-  clientOf(caller: SimulatedReplica): BackupStorage {
+  clientOf(caller: Caller): BackupStorage {
     const files = this.#files;
     const call = <T>(name: string, effect: () => T): Promise<T> => this.#call(caller, name, effect);
     const put = async (name: string, effect: () => boolean): Promise<boolean> => {
@@ -141,7 +144,7 @@ export class SimulatedStorage {
     return true;
   }
 
-  #call<T>(caller: SimulatedReplica, name: string, effect: () => T): Promise<T> {
+  #call<T>(caller: Caller, name: string, effect: () => T): Promise<T> {
     const { world, dice } = this.#fleet;
     return new Promise((resolve, reject) => {
       if (caller.incarnation.over) return;
