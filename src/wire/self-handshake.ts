@@ -17,6 +17,9 @@ interface Internals {
   };
 }
 
+/** Bun and Deno lack those members, so an unfinished handshake shows no defect there. */
+export const FINISHES_HANDSHAKES: boolean = !process.versions['bun'] && !process.versions['deno'];
+
 /**
  * Returns the error with which a peer that has the same `ca` rejects the certificate, for each role
  * in which it does; undefined unless both sides finish the handshake. Host names are not compared.

@@ -21,8 +21,10 @@ export async function checkRuntimes(run, directory, tarball) {
   await run(project, 'npm', 'install', tarball, 'bun@1', 'deno@2');
   for (const [name, options] of Object.entries(RUNTIMES)) {
     const program = `node_modules/.bin/${name}`;
-    const output = (await run(project, program, ...options, 'cluster.mjs')).trim();
-    if (output !== 'ok') throw new Error(`on ${name}, the cluster prints:\n${output}`);
+    for (const file of ['cluster.mjs', 'service.mjs']) {
+      const output = (await run(project, program, ...options, file)).trim();
+      if (output !== 'ok') throw new Error(`on ${name}, ${file} prints:\n${output}`);
+    }
     const [version] = /\d[\d.]+/.exec(await run(project, program, '--version'));
     console.log(`runtimes: a durable cluster and a client work on ${name} ${version}`);
   }

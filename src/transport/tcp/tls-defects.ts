@@ -5,6 +5,7 @@ import { oneLine } from '../../base/index.ts';
 import { dateNow } from '../../system/index.ts';
 import {
   certificatesIn,
+  FINISHES_HANDSHAKES,
   firstExpiry,
   handshakeErrors,
   intermediateAnchors,
@@ -110,7 +111,7 @@ export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<Defect
       );
     }
   }
-  if (errors === undefined) {
+  if (errors === undefined && FINISHES_HANDSHAKES) {
     const { asymmetricKeyType: type, asymmetricKeyDetails: details } = own.publicKey;
     const cause = `TLS may not support its type of key (${details?.namedCurve ?? type})`;
     defects.set(
