@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import type { Discover } from '../client/index.ts';
 import { namesIn } from '../log-store/directory.ts';
-import { holderFolder, projectData, readHolder } from '../log-store/lock/holder-file.ts';
+import { holderFolder, readHolder } from '../log-store/lock/holder-file.ts';
+import { projectData } from '../log-store/project-data.ts';
 import { usageError } from './exit.ts';
 import { pathInVariable } from './paths.ts';
 

@@ -150,6 +150,7 @@ test('[SHARE-6] [SHARE-7] if the data are deleted, each service stops and says w
     child.kill('SIGKILL');
     await child.ended;
   }
+  assert.ok(existsSync(join(project.path, '.holdfast/.gitignore')));
   project.write('events');
   const restarted = await project.serve(1);
   await using client = await project.connect();
@@ -160,5 +161,4 @@ test('[SHARE-6] [SHARE-7] if the data are deleted, each service stops and says w
     HOLDFAST_DISCOVER: 'local',
   });
   assert.equal(await put.ended, 0, put.output);
-  assert.ok(existsSync(join(project.path, '.holdfast/.gitignore')));
 });

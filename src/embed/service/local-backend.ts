@@ -5,7 +5,7 @@ import { HoldfastError, MIB } from '../../base/index.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
 import { dataDirectoryError, makeDirectory } from '../../log-store/directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
-import { projectData } from '../../log-store/lock/holder-file.ts';
+import { projectData } from '../../log-store/project-data.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
 import { containerLaunchers, lacksVolume } from '../container.ts';
@@ -43,7 +43,10 @@ export function asLocal(
     // In a reload that adds a secret, the holder without one is about to end.
     passing: ['wrong-certificate'],
     async open(events) {
-      if (options.data === undefined) createInProject(path, log);
+      const createFolder = (): void => {
+        if (options.data === undefined) createInProject(path, log);
+      };
+      createFolder();
       const { openLocal, ServiceStore } = await nodeCode.load();
       // The tests' directory must not remember the store of the development server.
       const isBorrowed =
@@ -51,7 +54,8 @@ export function asLocal(
       const stores = isBorrowed
         ? asGiven(store)
         : new ServiceStore(path, options.store, locationLog(options, log));
-      return await openLocal({ path, setup, stores, resolved, createUntil, client, log }, events);
+      const local = { path, createFolder, setup, stores, resolved, createUntil, client, log };
+      return await openLocal(local, events);
     },
   };
 }

@@ -28,6 +28,8 @@ const HANDSHAKE_MS = 8_000;
 
 interface Local {
   readonly path: string;
+  /** Creates the default folder with its `.gitignore`, which a user may delete at any time. */
+  readonly createFolder: () => void;
   readonly stores: Pick<ServiceStore, 'check' | 'prepare' | 'reportPendingMove'>;
   readonly setup: Omit<RegistryNodeSetup, 'store'> & {
     clusterName: string;
@@ -58,7 +60,10 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     environment: backgroundEnvironment,
     maxInFlight: client.registry.maxInFlight,
     log: log.write,
-    lock: () => lock.take(),
+    lock() {
+      local.createFolder();
+      return lock.take();
+    },
     renewOffline: (sessions, ttlMs) => lock.isStalled && noteRenewal(path, sessions, ttlMs),
     holder: () => readHolder(path),
     lacks: (status) => lacks(resolved, status),

@@ -1,10 +1,10 @@
 /**
- * Where the processes of one machine keep a service's data, and the file in which the one that
- * holds the store publishes its address. The command line reads it too, so this loads little.
+ * The file in which the process that holds a service's store publishes its address. The command
+ * line reads it too, so this loads little.
  */
-import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { renameSync } from '../../system/rename.ts';
 import { SERVICE_FILES } from '../data-directory.ts';
 import { NETWORK } from './network-id.ts';
@@ -18,24 +18,6 @@ export interface Holder {
   readonly host: string;
   /** The holder's `NETWORK`. Release 0.6.0 writes none. */
   readonly network?: string;
-}
-
-/**
- * Returns `.holdfast` beside the nearest package.json above the working directory, or else above
- * the program, which cron may run from anywhere. Without either it is in the working directory.
- */
-export function projectData(program?: string): string {
-  const cwd = process.cwd();
-  return join(rootAbove(cwd) ?? rootAbove(resolve(program ?? cwd)) ?? cwd, '.holdfast');
-}
-
-function rootAbove(path: string): string | undefined {
-  // The standalone server of Next.js works in a folder that each build deletes.
-  let root = path.replace(/([\\/])(\.next[\\/]standalone|node_modules)\b.*/, '$1');
-  for (; !existsSync(join(root, 'package.json')); root = dirname(root)) {
-    if (root === dirname(root)) return undefined;
-  }
-  return root;
 }
 
 /** Returns the folder that the holder of a data directory locks. */
