@@ -231,6 +231,7 @@ const LONG = [
   'test/service/scripts.test.ts',
   'test/service/store-faults.test.ts',
   'test/service/store-swaps.test.ts',
+  'test/service/watchers.test.ts',
 ];
 /** Files of `LONG` that `--long --quick` leaves out. */
 const FULL_ONLY = [

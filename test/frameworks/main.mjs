@@ -212,6 +212,15 @@ function testNest(project) {
   });
 }
 
+function testWatchers(project) {
+  test('a restart by nodemon or tsx returns the running job', async () => {
+    await project.run(`${INSTALL} nodemon@3.1.15 tsx@4.23.18`);
+    const env = { ...process.env, WATCHERS: join(project.directory, 'node_modules/.bin') };
+    const file = 'dist/test/service/watchers.test.js';
+    execFileSync(process.execPath, [file], { env, encoding: 'utf8' });
+  });
+}
+
 for (const name of positionals.length > 0 ? positionals : known) {
   describe(name, () => {
     const framework = FRAMEWORKS[name];
@@ -236,5 +245,6 @@ for (const name of positionals.length > 0 ? positionals : known) {
     if (name === 'next') testNext(project);
     if (name === 'next' && !values.quick) testStandalone(project);
     if (name === 'nest') testNest(project);
+    if (name === 'express') testWatchers(project);
   });
 }

@@ -8,7 +8,7 @@ const isFull = process.env['HOLDFAST_LONG'] === '1' && process.env['TEST_QUICK']
 const SEEDS = isFull ? 16 : 10;
 const MAX_SEEDS = 100;
 
-test('[SHARE-1] [SHARE-2] [SHARE-7] [SHARE-11] random runs pass and meet what matters', async () => {
+test('[SHARE-1] [SHARE-2] [SHARE-7] [SHARE-11] runs pass, and meet what matters', async () => {
   let missing = [
     'deployCutShort',
     'deployInTime',

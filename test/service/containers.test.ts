@@ -5,7 +5,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { holderFolder, holderSocket } from '../../src/log-store/lock/holder-file.ts';
-import { Project, until, type Child } from './one-machine/project.ts';
+import { prints, Project, type Child } from './one-machine/project.ts';
 
 const PROGRAM = resolve('test/service/one-machine/counter.mjs');
 const HOLDFAST = resolve('bin/holdfast.js');
@@ -26,13 +26,6 @@ class Volume extends Project {
     const all = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: this.data, ...variables };
     return this.spawn([...around, process.execPath, ...args], all);
   }
-}
-
-async function prints(child: Child, text: RegExp): Promise<void> {
-  await until(
-    () => `${text} in: ${child.output}`,
-    () => text.test(child.output),
-  );
 }
 
 async function counts(child: Child, expected: number): Promise<void> {

@@ -18,6 +18,7 @@ import { traceRun } from './tracing.ts';
 const MAX_RUN_MS = 86_400_000;
 /** What a dead letter keeps of a stack. */
 const STACK = { frames: 10, chars: 2_000 };
+const STOPPING = 'the process is stopping: end the handler. The job returns to its queue';
 
 /** Thrown by the handler of a job, it makes the job a dead letter without further attempts. */
 export class PermanentError extends Error {
@@ -140,14 +141,22 @@ export class Run implements RunningFunction {
   }
 
   stopIn(delayMs: number): void {
-    const text = 'the process is stopping: end the handler. The job returns to its queue';
     this.#after(delayMs, () => {
       const before = this.#phase;
-      this.abort(new HoldfastError('stopped', text), 'stop');
+      this.abort(new HoldfastError('stopped', STOPPING), 'stop');
       if (delayMs === 0 || this.#phase === before) return;
       const fact = `${this.description} has outlasted the drain, and may run again`;
       this.owner.environment.warn?.(`${fact}. End it sooner, or raise \`drain\``, this.fields);
     });
+  }
+
+  /**
+   * Aborts the run, and returns its job after `graceMs` at the latest.
+   * @param exitMs the time in which this process exits, and before which the job must not run again
+   */
+  returnIn(graceMs: number, exitMs: number): void {
+    this.abort(new HoldfastError('stopped', STOPPING), 'stop');
+    this.#after(graceMs, () => this.#abandon(exitMs));
   }
 
   /** Returns whether the event has changed the phase. */
@@ -214,9 +223,8 @@ export class Run implements RunningFunction {
   }
 
   /** The handler may run until its process has ended, so only a timeout repeats it soon. */
-  #abandon(): void {
-    const { session, settings, functions } = this.owner;
-    const { lostDelayMs } = settings.policy;
+  #abandon(lostDelayMs = this.owner.settings.policy.lostDelayMs): void {
+    const { session, functions } = this.owner;
     const isStop = this.#phase === 'stopping';
     this.#on('abandon');
     // After a stop or a timeout, the handler has had its time.

@@ -150,6 +150,11 @@ export class JobWorker {
     for (const run of runs) run.stopIn(delayMs ?? run.owner.settings.drainMs);
   }
 
+  /** See `Run.returnIn`. */
+  returnRuns(graceMs: number, exitMs: number): void {
+    for (const run of this.#runs) run.returnIn(graceMs, exitMs);
+  }
+
   async #drain(): Promise<void> {
     const { environment, requestTimeoutMs } = this.#host;
     await Promise.all(Array.from(this.#runs, ({ ended }) => ended));

@@ -4,12 +4,15 @@ import { HoldfastError } from '../../base/index.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { systemTimers } from '../../system/index.ts';
 import { copyProcessWarnings, loggingTo } from '../client-log.ts';
+import { signOfProduction } from '../production.ts';
 import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
 import { startWithShutdown } from '../shutdown/process-shutdown.ts';
+import { RESTART_MS } from '../shutdown/watchers.ts';
 import { endPreview, isPreview, withEnvFiles } from '../vite.ts';
 import type { HoldfastService, ServiceOptions } from './api.ts';
+import type { Backend } from './backend.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
 import { Reloads, type Script } from './reloads.ts';
@@ -104,10 +107,11 @@ function processHost(
       if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
       return backend;
     },
-    async supervise({ stop }, start) {
+    async supervise({ stop, mode }, start) {
       if (shutdown === undefined) return await start();
+      const returnJobs = restartOf(service(), mode);
       started = await startWithShutdown(
-        new Participant({ ...shutdown, besideListeners, isScript }, stop, log),
+        new Participant({ ...shutdown, besideListeners, isScript, returnJobs }, stop, log),
         start,
       );
       for (const added of drains.splice(0)) addDrain(started, ...added);
@@ -118,6 +122,13 @@ function processHost(
       else addDrain(started, ...added);
     },
   };
+}
+
+/** Returns `ShutdownSettings.returnJobs`. A replica has data to hand over, in development too. */
+function restartOf({ jobs, options }: Service, mode: Backend['mode']): (() => void) | undefined {
+  const hasOwnSignals = Object(options.shutdown).signals !== undefined;
+  if (mode === 'replica' || hasOwnSignals || signOfProduction(process.env)) return undefined;
+  return () => jobs.worker.returnRuns(RESTART_MS.drain, RESTART_MS.exit);
 }
 
 /** Checks after a while, or when a process without other work is about to end. */

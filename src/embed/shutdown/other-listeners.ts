@@ -35,7 +35,11 @@ function exitRemedy(): string {
 
 /** Returns the listeners that may do work of their own, or end the process. */
 export function otherListeners(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
-  if (isDevelopment()) return [];
+  return isDevelopment() ? [] : listenersBeside(signal, own);
+}
+
+/** Like `otherListeners`, but also in development. */
+export function listenersBeside(signal: NodeJS.Signals, own: unknown[]): NodeJS.SignalsListener[] {
   return process.listeners(signal).filter((one) => !own.includes(one) && !isHarmless(one));
 }
 

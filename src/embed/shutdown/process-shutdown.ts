@@ -8,9 +8,11 @@ import { inspect } from 'node:util';
 import { HoldfastError, sharedByAllCopies, type ErrorCode } from '../../base/index.ts';
 import { clearTimeout, MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
 import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
-import { otherListeners, reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
+import { listenersBeside, otherListeners } from './other-listeners.ts';
+import { reportEarlyExit, warnOfOtherListeners } from './other-listeners.ts';
 import type { Participant, StartedNode } from './participant.ts';
 import { warnOfShortStops } from './short-stops.ts';
+import { hasWatcher, NODEMON_SIGNAL, stopForRestart } from './watchers.ts';
 
 /**
  * `disconnect` is how the primary of `node:cluster` asks a worker to end. pm2 sends a `message` in
@@ -93,6 +95,9 @@ function checkListeners(participant: Participant): void {
 function updateListeners(): void {
   process.off('newListener', onNewListener);
   if (participants.size > 0) process.on('newListener', onNewListener);
+  process.off(NODEMON_SIGNAL, onNodemonSignal);
+  // It comes first, so that it still sees the listeners of `once`.
+  if (mayRestart()) process.prependListener(NODEMON_SIGNAL, onNodemonSignal);
   const wanted = new Set<Request>([...participants].flatMap(({ settings }) => settings.signals));
   if (cluster.isWorker && participants.size > 0) wanted.add('disconnect');
   // Only under pm2, since a listener takes the messages that wait for the program's own listener.
@@ -124,8 +129,29 @@ function pollForDisconnect(listener: () => void): void {
 function requested(request: Request): void {
   if (request !== 'disconnect' && request !== 'message') countSignal(request);
   if (isShuttingDown) return;
+  if (mayRestart() && hasWatcher()) return restart(0);
   isShuttingDown = true;
   void shutDown(request, [...participants]);
+}
+
+/** On Windows, watchers kill without a signal. */
+function mayRestart(): boolean {
+  if (process.platform === 'win32' || participants.size === 0) return false;
+  return [...participants].every(({ settings }) => settings.returnJobs);
+}
+
+/** nodemon sends its signal twice. A program that listens to it may mean something else by it. */
+function onNodemonSignal(): void {
+  if (isShuttingDown || listenersBeside(NODEMON_SIGNAL, [onNodemonSignal]).length > 0) return;
+  restart(128 + constants.signals[NODEMON_SIGNAL]);
+}
+
+function restart(exitCode: number): void {
+  isShuttingDown = true;
+  process.on('uncaughtException', (error) => {
+    if (!isCutOff(error)) printToStderr(inspect(error));
+  });
+  void stopForRestart([...participants]).then(() => exit(exitCode));
 }
 
 function countSignal(signal: NodeJS.Signals): void {

@@ -27,6 +27,13 @@ export interface Child {
   output: string;
 }
 
+export async function prints(child: Child, text: RegExp): Promise<void> {
+  await until(
+    () => `${text} in: ${child.output}`,
+    () => text.test(child.output),
+  );
+}
+
 export class Project implements AsyncDisposable {
   readonly program: string = resolve('test/service/one-machine/program.mjs');
   readonly path: string = mkdtempSync(join(tmpdir(), 'holdfast-project-'));
