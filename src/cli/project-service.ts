@@ -36,6 +36,6 @@ export async function projectService(isRequired: boolean): Promise<Discover | un
 async function addressesIn(data: string): Promise<string[]> {
   const holder = readHolder(data);
   if (holder === undefined) return [];
-  const { routeToHolder } = await import('../embed/service/holder-socket.ts');
+  const { routeToHolder } = await import('./holder-route.ts');
   return (await routeToHolder(data, holder)) ? [holder.address] : [];
 }

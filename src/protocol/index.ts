@@ -44,3 +44,4 @@ export {
 } from './validation.ts';
 export { clientDefects, loadTls, pemText, type PemTexts } from '../wire/index.ts';
 export { secretFromVariables, secretInFile, secretTls } from '../wire/index.ts';
+export { routeThroughSocket, withShortPath } from '../wire/index.ts';

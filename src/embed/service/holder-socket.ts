@@ -4,11 +4,10 @@
  */
 import { once } from 'node:events';
 import { existsSync, renameSync, rmSync } from 'node:fs';
-import { connect, createServer, type Server, type Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { holderSocket, type Holder } from '../../log-store/lock/holder-file.ts';
 import { isOfThisMachine, NETWORK } from '../../log-store/lock/network-id.ts';
-import { hostOf, isLoopback, openSocket, routeThroughSocket } from '../../wire/index.ts';
-import { withShortPath, type HostAndPort } from '../../wire/index.ts';
+import { openSocket, withShortPath, type HostAndPort } from '../../wire/index.ts';
 
 /** Only Linux has network namespaces. */
 const IS_LINUX = process.platform === 'linux';
@@ -45,14 +44,6 @@ function pipe(from: Socket, to: Socket): void {
   from.unref().pipe(to);
 }
 
-/** Returns the holder's socket if this process must use it in place of the holder's address. */
-export function socketTo(data: string, { network, address }: Holder): string | undefined {
-  if (!IS_LINUX || network === undefined || network === NETWORK) return undefined;
-  // A network file system shows the socket of another machine, but does not connect to it.
-  if (!isOfThisMachine(network) && !isLoopback(hostOf(address) ?? '')) return undefined;
-  return existsSync(holderSocket(data)) ? holderSocket(data) : undefined;
-}
-
 /** Names what may keep this process from reaching a holder that works, with the remedy. */
 export function obstacleTo(data: string, { network }: Holder): string | undefined {
   if (!IS_LINUX || network === NETWORK) return undefined;
@@ -65,31 +56,4 @@ export function obstacleTo(data: string, { network }: Holder): string | undefine
     'It runs in another container, and could not create a Unix socket in that folder: ' +
     'use a volume on a local file system, or stop one container before the next starts'
   );
-}
-
-/** Returns whether the holder lives, and lets a command reach it by its address. */
-export async function routeToHolder(data: string, holder: Holder): Promise<boolean> {
-  const socket = socketTo(data, holder);
-  routeThroughSocket(holder.address, socket);
-  // The pid of another container means nothing here, even if the two share a network.
-  return (socket === undefined && hasProcess(holder.pid)) || (await accepts(holderSocket(data)));
-}
-
-function hasProcess(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch (error) {
-    return Object(error).code !== 'ESRCH';
-  }
-}
-
-async function accepts(path: string): Promise<boolean> {
-  try {
-    const probe = withShortPath(path, (short) => connect(short));
-    await once(probe, 'connect');
-    probe.destroy();
-    return true;
-  } catch {
-    return false;
-  }
 }

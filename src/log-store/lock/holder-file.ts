@@ -2,12 +2,12 @@
  * The file in which the process that holds a service's store publishes its address. The command
  * line reads it too, so this loads little.
  */
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { renameSync } from '../../system/rename.ts';
 import { SERVICE_FILES } from '../data-directory.ts';
-import { NETWORK } from './network-id.ts';
+import { isOfThisMachine, NETWORK } from './network-id.ts';
 
 export interface Holder {
   readonly name: string;
@@ -28,6 +28,14 @@ export function holderFolder(data: string): string {
 /** Returns the path of the Unix socket at which other containers reach the holder. */
 export function holderSocket(data: string): string {
   return join(holderFolder(data), 'socket');
+}
+
+/** Returns the holder's socket if this process must use it in place of the holder's address. */
+export function socketTo(data: string, { network, address }: Holder): string | undefined {
+  if (network === undefined || network === NETWORK) return undefined;
+  // A network file system shows the socket of another machine, but does not connect to it.
+  if (!isOfThisMachine(network) && !address.startsWith('127.')) return undefined;
+  return existsSync(holderSocket(data)) ? holderSocket(data) : undefined;
 }
 
 const fileOf = (data: string): string => join(holderFolder(data), 'address');
