@@ -63,9 +63,11 @@ export class HolderLock {
       const harm = `${data} belongs to user ${owner}, who could not read the files of root`;
       throw new HoldfastError('data-directory', `${harm}: run this process as that user`);
     }
-    // A holder that was killed has left its lock's file.
+    // A holder that was killed has left its lock's file. One in another container may also have
+    // stopped while this process tried the lock, and has then recorded its stop.
+    const stoppedAt = this.#lastStop()?.date ?? -Infinity;
     this.#withdraw(
-      heartbeatAt === undefined
+      heartbeatAt === undefined || stoppedAt >= Math.floor(heartbeatAt)
         ? undefined
         : { date: heartbeatAt + HEARTBEAT_MARGIN_MS, sessions: [], wasKilled: true },
     );
