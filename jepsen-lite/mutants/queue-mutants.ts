@@ -95,9 +95,30 @@ const bugs: readonly Mutant[] = [
   },
   {
     id: 'job-neighbours',
-    breaks: 'a process runs several jobs at once that have lost a process',
-    file: 'src/jobs/turns.js',
-    text: 'isOwn && !mayRepeat(queues, name)',
+    breaks: 'a process runs several jobs at once that have lost two processes',
+    file: 'src/jobs/trials.js',
+    text: 'runsAlone(queues, running) || runsAlone(queues, job)',
+    replacement: 'false',
+  },
+  {
+    id: 'job-one-by-one',
+    breaks: 'the jobs of a crashed process return one by one',
+    file: 'src/jobs/trials.js',
+    text: 'runsAlone(queues, running) || runsAlone(queues, job)',
+    replacement: 'true',
+  },
+  {
+    id: 'job-superseded',
+    breaks: 'a dead letter can be retried after its key was replaced or discarded',
+    file: 'src/jobs/commands.js',
+    text: ' || job.isSuperseded',
+    replacement: '',
+  },
+  {
+    id: 'job-one-trace',
+    breaks: 'all dates of a key have the trace of its addition',
+    file: 'src/jobs/repeats.js',
+    text: "queues.has('untracedDates')",
     replacement: 'false',
   },
   {

@@ -149,6 +149,14 @@ const FEATURES = {
   incrementTtl: 7,
   /** Transactions that only set TTLs have a reserve in a full state. */
   ttlReserve: 7,
+  /** The callers of a semaphore may have different limits. */
+  mixedLimits: 7,
+  /** A process runs several jobs at once that have lost one process each. */
+  jointRepeats: 7,
+  /** A dead letter cannot be retried once its key was replaced or discarded. */
+  supersededJobs: 7,
+  /** Only the first run of a key's rule has the trace context of its addition. */
+  untracedDates: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -6,6 +6,7 @@ import { Queues } from './queues.ts';
 import { hasRule, renewRun } from './repeats.ts';
 import { queueFull, makeRoom } from './retention.ts';
 import { idOf, KEYED, Lane, withKey, type Job } from './state.ts';
+import { supersedeDeadLetters } from './superseded.ts';
 
 export interface AddRequest {
   readonly job: Pick<Job, 'queue' | 'due' | 'key' | 'traceparent' | 'rule'>;
@@ -112,9 +113,10 @@ function replacedJobs({ ruled, blocked, holder }: KeyedJobs, holderStays: boolea
   return [blocked, ruled, holderStays ? undefined : holder].filter((job) => job !== undefined);
 }
 
-function applyInsertion(queues: Queues, { job, data }: AddRequest, plan: Insertion): Job {
+function applyInsertion(queues: Queues, { job, data, replaces }: AddRequest, plan: Insertion): Job {
   const { queue, key, traceparent, rule } = job;
   const { discarded, removed, lane, due, isSuspect, renewed } = plan;
+  if (replaces) supersedeDeadLetters(queues, queue, key!, rule && data);
   if (discarded) queues.change(discarded, { isDiscarded: true });
   for (const old of removed) queues.remove(old);
   const bytes = Queues.bytesOf(data, job);

@@ -5,6 +5,7 @@ import { oneOf, queueName, text, type Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
 import { declarers, jobsIn, KEYED, Lane, withKey, type Job } from './state.ts';
+import { supersedeDeadLetters } from './superseded.ts';
 import { clearSuspicion } from './suspicion.ts';
 import { sync } from './sync.ts';
 import { sweep } from './workers.ts';
@@ -36,7 +37,7 @@ function idleJob(queues: Queues, id: string): Job | undefined {
 }
 
 function retry(queues: Queues, job: Job | undefined): boolean {
-  if (job === undefined || job.lane === Lane.done) return false;
+  if (job === undefined || job.lane === Lane.done || job.isSuperseded) return false;
   if (job.rule !== undefined) return (queues.move(job, Lane.planned, queues.date), true);
   if ((withKey(queues.state, 'keys', job) ?? job).number !== job.number) return false;
   // An operator who asks for a run takes the risk that it ends a process.
@@ -65,6 +66,7 @@ function discard(queues: Queues, id: string): boolean {
 /** Discards the rule and the waiting jobs of a key. A running one goes on, but is not retried. */
 function discardKeyed(queues: Queues, queue: string, key: string): boolean {
   queues.authorize('write', queue);
+  supersedeDeadLetters(queues, queue, key);
   const found = KEYED.flatMap((index) => withKey(queues.state, index, { queue, key }) ?? []);
   for (const job of found) {
     if (job.lane === Lane.running) queues.change(job, { isDiscarded: true });

@@ -168,7 +168,7 @@ export class Queues {
   }
 
   #replace(before?: Job, after?: Job): void {
-    const { jobs, index } = this.state;
+    const { jobs, index, deadKeys } = this.state;
     const job = (after ?? before)!;
     const { queue: name, number, key } = job;
     if (before !== undefined) {
@@ -180,7 +180,11 @@ export class Queues {
       index.set([name, after.lane, after.at, number], 0);
       this.#count(after, 1);
     }
-    if (key !== undefined) this.#moveKey(job, this.#indexOf(before), this.#indexOf(after));
+    if (key !== undefined) {
+      this.#moveKey(job, this.#indexOf(before), this.#indexOf(after));
+      if (this.#isInDeadKeys(before)) deadKeys.delete([name, key, number]);
+      if (this.#isInDeadKeys(after)) deadKeys.set([name, key, number], 0);
+    }
     // Idle workers know when the first job of each lane is due, so only a new first one wakes them.
     // The turn of a schedule's run does not follow from its lane.
     if (after === undefined || !this.state.idle.has(name)) return;
@@ -197,6 +201,10 @@ export class Queues {
     queue.bytes += bytes;
     if (state === 'done') queue.doneBytes = (queue.doneBytes ?? 0) + bytes;
     if (isOverdue(job)) queue.overdue = (queue.overdue ?? 0) + sign;
+  }
+
+  #isInDeadKeys(job: Job | undefined): boolean {
+    return job?.lane === Lane.dead && !job.isSuperseded && this.has('supersededJobs');
   }
 
   #indexOf(job: Job | undefined): KeyIndex | undefined {

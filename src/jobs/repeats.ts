@@ -58,8 +58,7 @@ export function fireRepeats(queues: Queues, name: string): number {
     if (queues.heapBytes() + job.bytes > call.maxBytes || !call.fits(job.bytes))
       return date + FULL_MS;
     queues.enqueue(job, job.due, { rule: undefined });
-    const next = { ...job, number: queues.nextNumber(), due: date };
-    queues.insert(next, state.data.get(idOf(job))!, Lane.unplanned);
+    queues.insert(copyOfRule(queues, job, date), state.data.get(idOf(job))!, Lane.unplanned);
   }
 }
 
@@ -71,5 +70,11 @@ export function renewRun(queues: Queues, id: string): void {
   const data = rule && state.data.get(idOf(rule))!;
   if (!rule || data === state.data.get(id)) return;
   queues.remove(run);
-  queues.insert({ ...rule, number: queues.nextNumber(), due: run.due, rule: undefined }, data!);
+  queues.insert({ ...copyOfRule(queues, rule, run.due), rule: undefined }, data!);
+}
+
+/** A copy has no trace context, or the trace of one request would grow for ever. */
+function copyOfRule(queues: Queues, rule: Job, due: number): Job {
+  const traceparent = queues.has('untracedDates') ? undefined : rule.traceparent;
+  return { ...rule, number: queues.nextNumber(), due, traceparent };
 }

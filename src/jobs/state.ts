@@ -52,6 +52,8 @@ export interface Job {
   readonly rule?: RepeatRule | undefined;
   /** Its key was discarded during this run, which gets no retry. */
   readonly isDiscarded?: true | undefined;
+  /** Set for a dead letter whose key was replaced or discarded. It cannot be retried. */
+  readonly isSuperseded?: true;
   /** The majority was lost while it ran, or an earlier date of its rule has lost two processes. */
   readonly isSuspect?: true | undefined;
 }
@@ -93,16 +95,25 @@ export interface Worker extends WorkerIdentity {
   readonly isLeaving?: true;
   /** Its latest failed attempts. */
   readonly failures?: readonly (readonly [id: string, date: number])[];
-  /** The id of the last job that it has claimed from the lane `lost`. */
-  readonly repeats?: string;
+  /** The id of a job that it has claimed from the lane `lost`: a running one, if there is any. */
+  readonly repeats?: string | undefined;
 }
+
+/** It holds back the repeats of other nodes until the date `until`: see `trials.ts`. */
+interface Trial {
+  /** The worker on trial. Below level 7, `token` names its only repeat instead. */
+  readonly session?: number;
+  readonly token?: number;
+  readonly until: number;
+}
+
+export const NO_TRIAL: Trial = { token: 0, until: 0 };
 
 export interface JobsState {
   /** The last job number, token or serial; 0 only before the first command. */
   counter: number;
   voters: VoterView;
-  /** The latest run of a job that had lost one. It holds others back until the date `until`. */
-  trial: { readonly token: number; readonly until: number };
+  trial: Trial;
   /** By id, which is `queue:number`. */
   readonly jobs: StateMap<string, Job>;
   /** JSON text by id. It is apart from `jobs`, whose entries are often replaced. */
@@ -112,6 +123,8 @@ export interface JobsState {
   readonly blockedKeys: StateMap<string, string>;
   readonly endedKeys: StateMap<string, string>;
   readonly ruleKeys: StateMap<string, string>;
+  /** The dead letters that have a key, and are not superseded. */
+  readonly deadKeys: SortedMap<[queue: string, key: string, number: number], 0>;
   readonly index: SortedMap<[queue: string, lane: Lane, at: number, number: number], 0>;
   readonly queues: SortedMap<string, Queue>;
   readonly schedules: StateMap<string, Schedule>;
@@ -126,13 +139,14 @@ export function initialState(): JobsState {
   return {
     counter: 0,
     voters: { missing: [], needed: [] },
-    trial: { token: 0, until: 0 },
+    trial: NO_TRIAL,
     jobs: new StateMap(),
     data: new StateMap(),
     keys: new StateMap(),
     blockedKeys: new StateMap(),
     endedKeys: new StateMap(),
     ruleKeys: new StateMap(),
+    deadKeys: new SortedMap(),
     index: new SortedMap(),
     queues: new SortedMap(),
     schedules: new StateMap(),

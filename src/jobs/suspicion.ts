@@ -1,6 +1,6 @@
 /**
  * The rules of level 5 for jobs that may have ended a process, which its logs still need. They
- * suspect a whole queue after one loss. `turns.ts` has the present rules.
+ * suspect a whole queue after one loss. `turns.ts` and `trials.ts` have the present rules.
  */
 import type { Queues } from './queues.ts';
 import { declarers, firstIn, jobsIn, Lane, type Job, type JobsState } from './state.ts';

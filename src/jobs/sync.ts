@@ -12,9 +12,10 @@ import type { Queues } from './queues.ts';
 import { fireRepeats, planRepeats } from './repeats.ts';
 import { expire } from './retention.ts';
 import { dateRequest, fire, nextDate, plan } from './schedules.ts';
-import { idOf, jobsIn, Lane, type Job } from './state.ts';
+import { idOf, jobsIn, Lane, NO_TRIAL, type Job } from './state.ts';
 import { noteTrial } from './suspicion.ts';
-import { nextJob, noteRepeat } from './turns.ts';
+import { noteEndedRepeats, noteRepeat } from './trials.ts';
+import { nextJob } from './turns.ts';
 import { declare, leave, noteFailure, undeclare, workerOf } from './workers.ts';
 
 /** The most bytes of claims in one result. The largest job fits. */
@@ -45,6 +46,7 @@ export function sync(queues: Queues, command: Fields): JobClaims[] {
   }
   for (const name of list(command['leaves'] ?? [], 'leaves')) undeclare(queues, queueName(name));
   if (command['isLeaving'] === true) leave(queues, call.session, true);
+  noteEndedRepeats(queues);
   // A result that cannot be cached would fail the whole command, each time that it is repeated.
   const budget = { maxBytes: Math.min(RESULT_BYTES, 0.75 * call.maxResultBytes()), bytes: 0 };
   const wants = state.workers.get(call.session)!.isLeaving ? [] : list(command['wants'], 'wants');
@@ -77,7 +79,7 @@ function endRun(queues: Queues, end: unknown): string | undefined {
   if (lane !== Lane.running && outcome !== 'done') return undefined;
   const isOwn = lane === Lane.running && at === call.session;
   if (!isOwn && call.denial('write', queue) !== undefined) return undefined;
-  if (state.trial.token === token) state.trial = { token: 0, until: 0 };
+  if (state.trial.token === token) state.trial = NO_TRIAL;
   if (outcome === 'done') succeed(queues, job, detail);
   else if (outcome === 'returned') giveBack(queues, job, delay === 0 ? undefined : retryAt);
   else {
@@ -111,8 +113,8 @@ function serve(queues: Queues, name: string, want: Fields, budget: Budget): JobC
   fire(queues, name);
   const upkeepAt = Math.min(expire(queues, name), fireRepeats(queues, name));
   const runs: ClaimedJob[] = [];
-  let next = nextJob(queues, name, 'own');
-  for (; next !== undefined && next.at <= date; next = nextJob(queues, name, 'own')) {
+  let next = nextJob(queues, name, 'own', count);
+  for (; next !== undefined && next.at <= date; next = nextJob(queues, name, 'own', count)) {
     if (runs.length === count || !hasSlot(queues, name)) break;
     const { traceparent } = next.job;
     const texts = [state.data.get(idOf(next.job)), traceparent, ...extrasOf(queues, next.job)];

@@ -6,7 +6,7 @@ import type { Queues } from './queues.ts';
 import { reconcile } from './schedules.ts';
 import { idOf, jobsIn, Lane, type Job, type Worker } from './state.ts';
 import { clearSuspicion, suspect } from './suspicion.ts';
-import { beginTrial } from './turns.ts';
+import { beginTrial, jointRepeats } from './trials.ts';
 
 /** The heap that a worker's declaration of one queue may take. */
 const DECLARATION_BYTES = 4_096;
@@ -135,6 +135,7 @@ function postpone(queues: Queues, session: number, ids: readonly string[]): void
 function remove(queues: Queues, session: number, worker: Worker): void {
   const { state, date } = queues;
   const isRecovered = queues.has('isolatedRepeats') && queues.call.isOnHold();
+  const joint = jointRepeats(queues, session);
   leave(queues, session, false);
   for (const name of worker.queues) {
     const { attempts, lostRuns, lostDelayMs } = state.policies.get([name, session])!;
@@ -143,7 +144,7 @@ function remove(queues: Queues, session: number, worker: Worker): void {
     const error = `the process ${worker.label} was lost during the run`;
     for (const job of Array.from(jobsIn(state, name, Lane.running, session))) {
       const lost = job.lost + 1;
-      const isLast = job.attempt >= attempts || lost >= lostRuns;
+      const isLast = job.attempt >= attempts || (lost >= lostRuns && !joint.has(idOf(job)));
       // A recovery has left a single copy of the data, and this job may be the cause.
       const blamed = isRecovered ? { ...job, isSuspect: true as const } : job;
       fail(queues, blamed, { error, retryAt: isLast ? undefined : retryAt, lost });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Lock, LockOptions, Registry } from '../../src/client/index.ts';
-import { failure, harness, type Harness } from './support/harness.ts';
+import { failure, harness, raisedHarness, type Harness } from './support/harness.ts';
 import { eventually } from './support/wait.ts';
 
 const SHARED: LockOptions = { mode: 'shared' };
@@ -231,4 +231,34 @@ test('[LOCK-80] withLock accepts a mode: readers run together', async () => {
     });
   await time.until(Promise.all([read(), read(), read()]));
   assert.equal(most, 3);
+});
+
+test('[LOCK-36] each caller of a semaphore is admitted by its own limit', async () => {
+  const { time, registry } = raisedHarness();
+  const take = (limit: number) => time.until(registry.acquire('s', { limit, try: true }));
+  const [first, second, third] = [await take(2), await take(2), await take(4)];
+  assert.equal((await time.until(registry.locks())).locks[0]!.limit, 4);
+  assert.equal((await failure(take(3))).code, 'locked');
+  for (const options of [{}, SHARED, { limit: 2, session: third.session }]) {
+    assert.equal((await failure(time.until(registry.lock('s', options)))).code, 'lock-conflict');
+  }
+  const again = await time.until(registry.lock('s', { limit: 4, session: third.session }));
+  assert.equal(again.token, third.token);
+  const waiting = registry.acquire('s', { limit: 2 });
+  await time.advance(100);
+  await time.until(first.unlock());
+  assert.equal((await time.until(registry.lockQueue('s'))).at(-1)!.held, false);
+  await time.until(Promise.all([second.unlock(), waiting]));
+});
+
+test('[LOCK-36] the holder of a plain lock, or of a limit of 1, stays alone', async () => {
+  for (const [options, code] of [
+    [{}, 'lock-conflict'],
+    [{ limit: 1 }, 'locked'],
+  ] as const) {
+    const { time, registry } = raisedHarness();
+    await time.until(registry.acquire('s', options));
+    const error = await failure(time.until(registry.acquire('s', { limit: 5, try: true })));
+    assert.equal(error.code, code);
+  }
 });

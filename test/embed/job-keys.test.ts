@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { PermanentError, testJobs } from '../../src/index.ts';
+import { Rig } from './support/job-rig.ts';
 
 const now = new Date('2030-03-29T12:00Z');
 const replace = { key: 'k', replace: true };
@@ -158,12 +159,11 @@ test('[JOB-29] the dead letter of a date can be retried, and the next date stays
   queue.work((data) => note(data) === 1 && Promise.reject(new PermanentError('no')), quiet);
   await queue.add('a', { key: 'k', cron: '*/10 * * * *' });
   await jobs.advance('11m');
-  await queue.add('b', { ...replace, cron: '*/10 * * * *' });
   const [dead] = await jobs.list({ state: 'dead' });
   assert.equal(await jobs.retry(dead!.id), true);
   assert.equal((await queue.get('k'))?.rule?.cron, '*/10 * * * *');
   await jobs.advance('20m');
-  assert.deepEqual(seen, ['a at 600', 'a at 660', 'b at 1200', 'b at 1800']);
+  assert.deepEqual(seen, ['a at 600', 'a at 660', 'a at 1200', 'a at 1800']);
 });
 
 test('[JOB-29] a replacement changes the rule, but the same rule keeps a missed date', async () => {
@@ -256,4 +256,89 @@ test('[JOB-30] a name gets a new handler and rule while the old handler drains',
   await stopping;
   await jobs.advance('5m');
   assert.deepEqual(seen, ['old at 60', 'new at 300']);
+});
+
+const refuse = () => Promise.reject(new PermanentError('no'));
+
+/** Retries all dead letters in turn, and returns the data of those that were accepted. */
+async function retryAll(jobs: ReturnType<typeof testJobs>): Promise<unknown[]> {
+  const accepted = [];
+  for (const { id, data } of await jobs.list({ state: 'dead' })) {
+    if (await jobs.retry(id)) accepted.push(data);
+    await jobs.advance();
+  }
+  return accepted;
+}
+
+test('[JOB-38] replace and discard supersede all dead letters of their key', async () => {
+  const { jobs, queue } = begin();
+  queue.work(refuse, quiet);
+  for (const [data, key] of Object.entries({ a: 'k', b: 'k', other: 'k2' })) {
+    await queue.add(data, { key });
+    await jobs.advance();
+  }
+  assert.deepEqual(await retryAll(jobs), ['a', 'b', 'other']);
+  await queue.add('c', replace);
+  await jobs.advance();
+  assert.deepEqual(await retryAll(jobs), ['other', 'c']);
+  await queue.discard('k');
+  assert.deepEqual(await retryAll(jobs), ['other']);
+  assert.equal((await jobs.list({ state: 'dead' })).length, 4);
+});
+
+test('[JOB-38] they also supersede a running job that fails afterwards', async () => {
+  for (const options of [replace, { ...replace, cron: '0 0 1 1 *' }, undefined]) {
+    const { jobs, queue } = begin();
+    const [opened, open] = gate();
+    queue.work((data) => data === 'old' && opened.then(refuse), quiet);
+    const { id } = await queue.add('old', replace);
+    await jobs.advance();
+    await (options ? queue.add('new', options) : queue.discard('k'));
+    open();
+    await jobs.advance('1s');
+    assert.deepEqual([(await jobs.get(id))?.state, await jobs.retry(id)], ['dead', false]);
+  }
+});
+
+test('[JOB-38] a new rule supersedes the dead dates only if its data differ', async () => {
+  const { jobs, queue } = begin();
+  queue.work(refuse, quiet);
+  await queue.add('a', { ...replace, cron: '* * * * *' });
+  await jobs.advance('2m');
+  await queue.add('a', { ...replace, cron: '0 0 * * *' });
+  assert.deepEqual(await retryAll(jobs), ['a', 'a']);
+  await queue.add('b', { ...replace, cron: '0 0 * * *' });
+  assert.deepEqual(await retryAll(jobs), []);
+});
+
+test('[JOB-38] the last dead letter of a key from level 6 is superseded too', () => {
+  const rig = new Rig(6);
+  rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data: '1' });
+  const [id, token] = rig.sync(1).runs[0]!;
+  rig.claim(1, {}, [[id, token, 'dead', 0, 'no']]);
+  rig.level = 7;
+  rig.apply({ type: 'discardKeyed', queue: 'q', key: 'k' });
+  assert.equal(rig.apply({ type: 'retry', id }), false);
+});
+
+test('[JOB-18] only the first date of a key has the trace of its addition', async () => {
+  const { jobs, queue } = begin();
+  const traceparent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
+  const traces: unknown[] = [];
+  queue.work((_, run) => traces.push(run.traceparent));
+  await queue.add('a', { key: 'k', cron: '* * * * *', traceparent });
+  await jobs.advance('3m');
+  assert.deepEqual(traces, [traceparent, undefined, undefined]);
+});
+
+test('[JOB-5] retryDelay gets the error', async () => {
+  const { jobs, queue, seen, note } = begin();
+  queue.work((data) => note(data) && Promise.reject(new Error('7')), {
+    ...quiet,
+    attempts: 3,
+    retryDelay: (attempt, error) => attempt * 1_000 * Number((error as Error).message),
+  });
+  await queue.add('a');
+  await jobs.advance('1m');
+  assert.deepEqual(seen, ['a at 0', 'a at 7', 'a at 21']);
 });

@@ -15,8 +15,8 @@ function lose(rig: Rig, session: number): void {
   rig.date += 30_000;
 }
 
-test('[JOB-12] each process repeats one lost job at a time, of all its queues', () => {
-  const rig = new Rig();
+test('[JOB-12] at level 6 a process repeats one lost job at a time, of all its queues', () => {
+  const rig = new Rig(6);
   const ids = [rig.add(), rig.add(), rig.add('1', 'r')];
   for (const queue of ['q', 'r']) rig.claim(1, { queue });
   lose(rig, 1);
@@ -34,8 +34,8 @@ test('[JOB-12] each process repeats one lost job at a time, of all its queues', 
   assert.deepEqual([rig.queue.dead, rig.queue.succeeded], [1, 1]);
 });
 
-test('[JOB-12] nodes begin repeats one after another, and let a lost voter restart', () => {
-  const rig = new Rig();
+test('[JOB-12] at level 6 nodes begin repeats one after another, and let a voter restart', () => {
+  const rig = new Rig(6);
   const ids = Array.from({ length: 5 }, () => rig.add());
   rig.claim(1);
   lose(rig, 1);
@@ -66,7 +66,7 @@ test('[JOB-12] the lost run of a schedule goes before the lost jobs of a queue',
   assert.deepEqual([id, rig.claim(2, videos, [[id, token, 'done']])], [run, [video]]);
 });
 
-test('[JOB-12] a long repeat holds up the dates of a schedule or key for a minute', () => {
+test('[JOB-12] a long last attempt holds up the dates of a schedule or key for a minute', () => {
   for (const isKey of [false, true]) {
     const rig = new Rig();
     const want = isKey ? {} : { policy: { ...POLICY, rule: { ...RULE, overlap: 'skip' } } };
@@ -76,7 +76,9 @@ test('[JOB-12] a long repeat holds up the dates of a schedule or key for a minut
     else rig.sync(1, want);
     const [[id] = assert.fail()] = nextDate(rig, 1).runs;
     lose(rig, 1);
-    assert.deepEqual(rig.claim(2, { queue: 'videos' }), [video]);
+    assert.deepEqual(rig.claim(2, { queue: 'videos', policy: { ...POLICY, attempts: 2 } }), [
+      video,
+    ]);
     rig.sync(2, want);
     assert.deepEqual(nextDate(rig, 2).runs, []);
     assert.equal(nextDate(rig, 2).runs[0]?.[0], id);

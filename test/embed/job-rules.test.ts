@@ -13,8 +13,8 @@ test('[JOB-12] a late success counts until another run has begun', () => {
   const ends = rig.sync(1).runs.map(([id, token]): EndedRun => [id, token, 'done']);
   rig.closed.add(1);
   rig.sweep();
-  rig.date += 30_000;
-  assert.equal(rig.claim(2).length, 1);
+  rig.date += 32_000;
+  assert.equal(rig.claim(2, { count: 1 }).length, 1);
   rig.claim(3, { count: 0 }, ends);
   assert.deepEqual([rig.queue.running, rig.queue.waiting, rig.queue.succeeded], [1, 0, 1]);
 });

@@ -16,6 +16,7 @@ import {
   RegistryStateMachine,
   type RegistryCommand,
   type Revision,
+  type SessionId,
 } from '../../src/registry/index.ts';
 import { BARE_HEADER } from '../../src/registry/schema/codec/command.ts';
 import { serviceUpgrades, StoreSharers } from '../../src/server/lifecycle/service-upgrades.ts';
@@ -44,6 +45,13 @@ const BOOK = {
   machine: 'seats',
   needs: 1,
   body: messages.encodeCommand({}, undefined),
+} as const;
+const OPEN = {
+  type: 'openSession',
+  ttlMs: 60_000,
+  label: '',
+  metadata: PUT.value,
+  trapExits: false,
 } as const;
 const TXN = { type: 'txn', compares: [], failure: [] } as const;
 
@@ -117,17 +125,26 @@ class Service {
   }
 
   /** Sends through a follower, if there is one. Returns 'ok', or the error's code and message. */
-  async send(command: RegistryCommand): Promise<string> {
+  async send(command: RegistryCommand, header = BARE_HEADER): Promise<string> {
     const leader = await this.cluster.leader();
     const { node } = this.cluster.running().find((one) => one !== leader) ?? leader;
     const results: CallResult[] = [];
-    node.propose(encodeCommand(BARE_HEADER, command), (one) => results.push(one));
+    node.propose(encodeCommand(header, command), (one) => results.push(one));
     await this.pass(300);
     const sent = results[0]!;
     const result =
       sent.type === 'ok' ? decodeResult(sent.payload, { command, node: '' }) : sent.error;
     if ('code' in result && result.fields?.retryAfterMs) return `retried: ${result.message}`;
     return 'code' in result ? `${result.code}: ${result.message}` : 'ok';
+  }
+
+  /** Takes a permit of one semaphore in a new session. */
+  async takePermit(limit: number): Promise<string> {
+    await this.send(OPEN);
+    const session = this.cluster.status('a').appliedIndex as number as SessionId;
+    const terms = { mode: 'semaphore', permits: 1, limit, delayMs: 0 } as const;
+    const lock = { type: 'lock', name: 's', wait: false, metadata: PUT.value, terms } as const;
+    return await this.send(lock, { ...BARE_HEADER, session });
   }
 
   async pass(ms: number): Promise<void> {
@@ -173,17 +190,32 @@ test('[LEVEL-50] a new version waits for the delay also on the last member', asy
   assert.deepEqual(service.versions, [NEWEST_LEVEL, 2]);
 });
 
+async function changeLimit(service: Service): Promise<string> {
+  for (let i = 0; i < 2; i++) assert.equal(await service.takePermit(2), 'ok');
+  assert.equal(service.versions[0], FORMER_LEVEL);
+  return await service.takePermit(3);
+}
+
+test('[LEVEL-52] while the level is held, another limit is a conflict', async () => {
+  assert.match(await changeLimit(await upgraded({ holdLevel: true })), /^lock-conflict/);
+});
+
 test('[LEVEL-51] each feature that a service may lack for a day raises the level', async () => {
-  const uses: Partial<Record<Feature, RegistryCommand>> = {
+  const uses: Partial<Record<Feature, RegistryCommand | typeof changeLimit>> = {
+    mixedLimits: changeLimit,
     ordinaryValues: BOOK,
     expire: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
     keepTtl: KEEP_TTL,
     incrementTtl: { ...TXN, success: [{ type: 'increment', key: 'n', by: 1, ttlMs: 60_000 }] },
     ttlReserve: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
   };
+  // No call fails without these, and a release that crashes must keep its rollback.
+  const unneeded: Feature[] = ['jointRepeats', 'supersededJobs', 'untracedDates'];
   for (const feature of LEVELS.slice(FORMER_LEVEL).flatMap(({ brings }) => brings)) {
+    if (unneeded.includes(feature)) continue;
+    const use = uses[feature] ?? assert.fail(`add a use of ${feature}`);
     const service = await upgraded({ seats: 1 });
-    assert.equal(await service.send(uses[feature] ?? assert.fail(`add a use of ${feature}`)), 'ok');
+    assert.equal(await (typeof use === 'function' ? use(service) : service.send(use)), 'ok');
     assert.equal(service.versions[0], NEWEST_LEVEL, feature);
     assert.match(service.cluster.world.lines.join('\n'), /warn.* rises to level \d+, because/);
   }

@@ -7,13 +7,17 @@ export interface ModelPlace extends LockHolder {
 
 /**
  * Whether the last place of a queue holds the lock: alone, as a reader among readers, or with a
- * semaphore that has permits for all. No place overtakes another, so the whole queue before it
- * counts.
+ * semaphore in which each place is within its own limit. No place overtakes another, so the whole
+ * queue before it counts.
  */
 export function mayHold(line: readonly Pick<ModelPlace, 'terms'>[]): boolean {
   if (line.length === 1 || line.every(({ terms }) => terms.mode === 'shared')) return true;
-  const permits = line.reduce((sum, { terms }) => sum + terms.permits, 0);
-  return line.every(({ terms }) => terms.mode === 'semaphore' && permits <= terms.limit);
+  if (line[0]!.terms.limit === 1) return false;
+  let permits = 0;
+  return line.every(({ terms }) => {
+    permits += terms.permits;
+    return terms.mode === 'semaphore' && permits <= terms.limit;
+  });
 }
 
 export function holderOf({ session, token }: ModelPlace): LockHolder {

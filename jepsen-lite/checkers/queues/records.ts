@@ -12,6 +12,8 @@
  * | `unwork`   | queue or schedule | its handler   | (a call of the `stop` of its handle)         |
  * | `discard`  | queue             | a job's key   | its result                                   |
  * | `get`      | queue             | `Lookup`      | `Found`; null if there is no such job        |
+ * | `retry`    | queue             | a job's id    | its result                                   |
+ * | `inherited`|                   | `Inherited`   |                                              |
  * | `served`   |                   | `Served`      |                                              |
  * | `healed`   |                   | `Healed`      |                                              |
  * | `dormant`  |                   | `Dates`       | (no program ran between these dates)         |
@@ -95,6 +97,7 @@ export interface Begun {
   /** Set if the handler never reads its signal. The run then has no `holding` and no `lost`. */
   readonly isBlind?: true;
   readonly key?: string;
+  readonly traceparent?: string;
   /** From the data; absent for a schedule. */
   readonly job?: number;
   readonly id: string;
@@ -126,6 +129,12 @@ export interface Served {
   readonly from: number;
   /** The voters that stayed away. */
   readonly away: readonly string[];
+}
+
+/** This program has had the time and the slots to repeat these jobs of a crashed one. */
+export interface Inherited {
+  readonly program: string;
+  readonly ids: readonly string[];
 }
 
 export interface Healed {

@@ -1,7 +1,7 @@
 /** The rules for runs: which may overlap, and when a job is repeated. */
 import { first, msText } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
-import { POLICY } from './records.ts';
+import { POLICY, type Inherited } from './records.ts';
 import { groupBy, hasCrashed, mayBeDrained, nameOf, NS_PER_MS, repeatsIn } from './view.ts';
 import type { JobsView, Run } from './view.ts';
 
@@ -71,12 +71,35 @@ export const boundsAreKept: readonly Rule<JobsView>[] = [
   ),
 ];
 
-/** A process runs one job at a time that has lost a process, so that it takes no other along. */
-export const lostJobsRunAlone: Rule<JobsView> = ({ eras }) => {
-  const repeats = eras.flatMap(repeatsIn).flatMap(([run, next]) => (hasCrashed(run) ? next : []));
-  return first([...groupBy(repeats, ({ program }) => program)], ([program, runs]) => {
-    const crowd = crowdIn(runs, 1);
-    return crowd && about(`${program} ran two jobs at once that had lost a process`, ...crowd);
+/** A job that has lost two processes runs beside no other repeat, so that it takes none along. */
+export const suspectsRunAlone: Rule<JobsView> = ({ eras }) => {
+  const pairs = eras.flatMap(repeatsIn).filter(([run]) => hasCrashed(run));
+  const repeats = pairs.map(([, next]) => next);
+  const suspects = pairs.flatMap(([run, next]) => (repeats.includes(run) ? next : []));
+  return first(suspects, (suspect) => {
+    const other = repeats.find((one) => {
+      return one !== suspect && one.program === suspect.program && crowdIn([one, suspect], 1);
+    });
+    const fact = `${nameOf(suspect)} had lost two processes`;
+    return other && about(`${fact}, but ran beside ${nameOf(other)}`, suspect, other);
+  });
+};
+
+/** The jobs of a crashed process return together, and outlast a second crash that they share. */
+export const lostJobsReturn: Rule<JobsView> = ({ eras: [era] }) =>
+  first(era!.named('inherited'), (inherited) => {
+    const { program, ids } = inherited.value as Inherited;
+    const id = ids.find((one) => !era!.jobs.get(one)?.some((run) => run.program === program));
+    if (id === undefined) return undefined;
+    const message = `${id} was lost with other jobs, and did not return although ${program} was free`;
+    return { message, operations: [inherited] };
+  });
+
+export const tracesAreApart: Rule<JobsView> = ({ eras: [era] }) => {
+  const traced = era!.runs.filter(({ traceparent }) => traceparent !== undefined);
+  return first(traced, (run) => {
+    const twin = traced.find((one) => one.traceparent === run.traceparent && one.id !== run.id);
+    return twin && about(`${nameOf(twin)} had the trace of ${nameOf(run)}`, run, twin);
   });
 };
 

@@ -147,6 +147,8 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
       }),
   ],
   keyDiscarded: ['a key was discarded', calls('discard', ({ output }) => output === true)],
+  supersededRetry: ['a program tried to retry a superseded dead letter', calls('retry', Boolean)],
+  lostTogether: ['a program repeated the jobs of a crashed one', calls('inherited', Boolean)],
   resultRead: [
     'a program read the result of a job',
     calls('get', ({ output }) => (output as Found | null)?.state === 'done'),

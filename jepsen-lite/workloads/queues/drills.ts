@@ -1,7 +1,7 @@
 /** Fixed scenarios of the workload `jobs`, for what random programs reach too seldom. */
 import type { ProgramKind } from '../../checkers/callers/records.ts';
 import { NODE_PROGRESS_MS, POLICY, PROGRESS_MS } from '../../checkers/queues/records.ts';
-import type { Served } from '../../checkers/queues/records.ts';
+import type { Inherited, Served } from '../../checkers/queues/records.ts';
 import { OWN_TTL_MS } from '../holds/programs.ts';
 import { pick } from '../random-choice.ts';
 import { add, addAny, addLingering, discard, get } from './job-calls.ts';
@@ -15,12 +15,14 @@ const REPEATED_MS = 4_000;
 const ABANDONED_MS = 2_000;
 /** Less than any message takes. */
 const MOMENT_MS = 0.01;
+const TRACEPARENT = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
 const KEEP_MS = 1_000;
 /** In a healed cluster, a drill waits this long for each step. It is more than the rules allow. */
 const STEP_MS = PROGRESS_MS + 1_000;
 
 const DRILL = { concurrency: 4, isDrill: true } as const;
 const ORPHANS = { ...DRILL, name: 'orphans' };
+const CROWD = { ...DRILL, name: 'crowd' };
 const BEATS = {
   ...DRILL,
   name: 'beats',
@@ -118,6 +120,25 @@ export async function loseVoter(service: Service, context: Context): Promise<num
   return victim.startedAt;
 }
 
+/** A client crashes while it runs three jobs, and so does the one that repeats them. */
+export async function crashTwice(service: Service, context: Context): Promise<void> {
+  const start = (acts: 'calm' | 'lingering'): Promise<JobProgram> =>
+    service.startOwn(context, 'client', [CROWD], { acts, isHasty: false });
+  let jobs = await start('lingering');
+  const added = await Promise.all([1, 2, 3].map(() => addTo(jobs, CROWD, { forMs: POLL_MS })));
+  const ids = added.filter((id) => id !== undefined);
+  const allBegin = () => until(context, () => jobs.begun.length >= ids.length, STEP_MS);
+  await allBegin();
+  for (const acts of ['lingering', 'calm'] as const) {
+    jobs.running.exit();
+    jobs = await start(acts);
+    await allBegin();
+    const value: Inherited = { program: jobs.running.program.name, ids };
+    if (ids.length > 1) context.note('inherited', { value });
+  }
+  await stop(jobs);
+}
+
 /** In a healed cluster, handlers outlast timeouts, `retryFor` passes, and ended jobs expire. */
 export async function outlast(service: Service, context: Context): Promise<void> {
   const manner = { acts: 'calm', isHasty: true } as const;
@@ -139,6 +160,8 @@ export async function outlast(service: Service, context: Context): Promise<void>
     see(PATIENT, { act: 'threw' }),
     see(PATIENT, {}),
     outlastDeath(jobs),
+    retrySuperseded(jobs, 'replaced'),
+    retrySuperseded(jobs, 'discarded'),
     stopDuringClaim(jobs),
   ]);
   await stop(jobs);
@@ -147,12 +170,37 @@ export async function outlast(service: Service, context: Context): Promise<void>
 /** A job with `cron` becomes a dead letter at each date. It is discarded after the second. */
 async function outlastDeath({ running, begun }: JobProgram): Promise<void> {
   const [job, key, { rule }] = [running.newId(), DOOMED.name, BEATS];
-  const options = { key, cron: cronOf(rule) };
+  const options = { key, cron: cronOf(rule), traceparent: TRACEPARENT };
   if (!(await add(running, DOOMED.name, { job, key, rule }, { job, act: 'permanent' }, options)))
     return;
   const hasRepeated = (): boolean => begun.filter((run) => run.job === job).length > 1;
   await until(running.context, hasRepeated, STEP_MS + 1_000);
   await discard(running, key, DOOMED.name);
+}
+
+/** A dead letter is retried after its key was replaced or discarded. It must not run again. */
+async function retrySuperseded(
+  { running }: JobProgram,
+  key: 'replaced' | 'discarded',
+): Promise<void> {
+  const { context, program } = running;
+  const runToEnd = async (act: 'permanent' | 'returned'): Promise<string | undefined> => {
+    const job = running.newId();
+    const options = { key, replace: true } as const;
+    const added = await add(running, DOOMED.name, { job, ...options }, { job, act }, options);
+    if (added === undefined) return undefined;
+    const hasEnded = async (): Promise<boolean> => {
+      const found = await get(running, DOOMED.name, { id: added.id });
+      return found === undefined || found.state === 'dead';
+    };
+    return (await until(context, hasEnded, STEP_MS)) ? added.id : undefined;
+  };
+  const id = await runToEnd('permanent');
+  if (id === undefined) return;
+  if (key === 'discarded') await discard(running, key, DOOMED.name);
+  else if ((await runToEnd('returned')) === undefined) return;
+  const retry = (): Promise<boolean> => program.jobs.retry(id);
+  await context.invoke('retry', { key: DOOMED.name, value: id }, retry, (output) => ({ output }));
 }
 
 /** A handler is stopped while its first claim is on the way. Its successor must get the job. */

@@ -173,6 +173,7 @@ export class JobProgram {
       due: due.getTime(),
       ...(data && { job: data.job }),
       ...(given.key && { key: given.key }),
+      ...(given.traceparent && { traceparent: given.traceparent }),
       ...(isBlind && { isBlind }),
     };
     running.note('run', { key, value });

@@ -113,7 +113,7 @@ const HELP = {
   retry: [
     'retried',
     'run dead or waiting jobs now, with their attempts reset',
-    'it is running, does not exist, or another job has its key',
+    'it is running, does not exist, another job has its key, or its key was replaced or discarded',
     'Only one job with the same `key` option can wait or run at a time',
   ],
   discard: [

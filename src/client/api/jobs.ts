@@ -72,7 +72,7 @@ export interface WorkOptions<Data = unknown> {
   readonly retryFor?: Duration | undefined;
   readonly keep?: KeepOptions | undefined;
   /** The delay after a failed attempt. By default it doubles from 1 s to 1 h, with jitter. */
-  readonly retryDelay?: Duration | ((attempt: number) => Duration) | undefined;
+  readonly retryDelay?: Duration | ((attempt: number, error: unknown) => Duration) | undefined;
   /**
    * A run that takes longer has failed. Without this option, its signal aborts after 15 min, or 1 h
    * for a schedule, but the run lasts until its handler ends, for up to a day.
@@ -82,6 +82,7 @@ export interface WorkOptions<Data = unknown> {
   readonly drain?: Duration | undefined;
   /**
    * The job is a dead letter once this many processes were lost while they ran it; 2 by default.
+   * If the second one was repeating several lost jobs, each gets another run without the others.
    */
   readonly lostRuns?: number | undefined;
   /**
@@ -132,7 +133,7 @@ export interface JobOptions {
   readonly delay?: Duration | undefined;
   /** Run it no earlier than at this date, by the leader's clock. */
   readonly at?: Date | undefined;
-  /** A W3C trace context, which its runs get. */
+  /** A W3C trace context, which its runs get. With `cron`, only those of the first date do. */
   readonly traceparent?: string | null | undefined;
 }
 
@@ -235,7 +236,8 @@ export interface Jobs {
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;
   /**
    * Makes a dead or waiting job due now, with all its attempts. Resolves to false if it runs, does
-   * not exist, or another job has its key.
+   * not exist, or another job has its key, and for a dead letter whose key has since been replaced
+   * or discarded.
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**

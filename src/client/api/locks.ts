@@ -50,7 +50,7 @@ export interface LockDetails {
   readonly nameBytes: Uint8Array;
   readonly mode: LockMode;
   /**
-   * For a semaphore, `limit` is the total number of permits and `permits` the number held.
+   * For a semaphore, `limit` is the highest limit of its holders and `permits` the number held.
    * Otherwise both are 0.
    */
   readonly limit: number;

@@ -19,8 +19,8 @@ export interface SessionLockOptions extends CallOptions {
    */
   readonly mode?: 'exclusive' | 'shared';
   /**
-   * Makes the lock a semaphore with this number of permits. All sessions that use it at the same
-   * time must pass the same number.
+   * Makes the lock a semaphore with this number of permits. If callers pass different numbers,
+   * each is admitted by its own, and a holder with a limit of 1 stays alone.
    */
   readonly limit?: number;
   /** Number of permits to acquire from a semaphore (with `limit`); 1 by default. */

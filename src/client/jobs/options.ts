@@ -30,7 +30,7 @@ export interface WorkSettings {
   readonly hasOwnTimeout: boolean;
   readonly retryForMs: number;
   readonly drainMs: number;
-  readonly retryDelayMs: (attempt: number, random: number) => number;
+  readonly retryDelayMs: (attempt: number, error: unknown, random: number) => number;
 }
 
 const OF_RUNS = {
@@ -91,8 +91,10 @@ export function workSettings(
   if (onError !== undefined) checkFunction(onError, 'onError');
   const isFixed = retryDelay !== undefined && typeof retryDelay !== 'function';
   const fixedMs = isFixed ? durationOrZero(retryDelay, 'retryDelay') : undefined;
-  const givenMs = (attempt: number): number | undefined =>
-    typeof retryDelay === 'function' ? durationOrZero(retryDelay(attempt), 'retryDelay') : fixedMs;
+  const givenMs = (attempt: number, error: unknown): number | undefined =>
+    typeof retryDelay === 'function'
+      ? durationOrZero(retryDelay(attempt, error), 'retryDelay')
+      : fixedMs;
   return {
     name,
     schema,
@@ -113,8 +115,8 @@ export function workSettings(
     hasOwnTimeout: options.timeout !== undefined,
     retryForMs: retryFor === undefined ? Infinity : parseTtl(retryFor, 'retryFor'),
     drainMs: durationOrZero(drain, 'drain'),
-    retryDelayMs: (attempt, random) =>
-      callGuarded('`retryDelay` of a job', () => givenMs(attempt)) ??
+    retryDelayMs: (attempt, error, random) =>
+      callGuarded('`retryDelay` of a job', () => givenMs(attempt, error)) ??
       Math.round(backoffMs(RETRY, attempt - 1) * (1 + random / 4)),
   };
 }

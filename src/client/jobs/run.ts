@@ -278,7 +278,7 @@ export class Run implements RunningFunction {
       this.#warn(next, `${fact}: ${text}`, { error });
     }
     if (!isLast) {
-      const delayMs = settings.retryDelayMs(attempt, environment.random());
+      const delayMs = settings.retryDelayMs(attempt, error, environment.random());
       return [id, token, 'failed', Math.max(delayMs, minDelayMs), text];
     }
     const stack = error === this.#reason ? undefined : stackOf(error);

@@ -48,7 +48,9 @@ export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
 
 export function lockDetails(info: LockInfo, time: number): LockDetails {
   const { name, holders, held, permits, waiting } = info;
-  const { mode, limit } = holders[0]?.terms ?? { mode: 'exclusive', limit: 0 };
+  const mode = holders[0]?.terms.mode ?? 'exclusive';
+  // The list may lack the holders with the highest limit.
+  const limit = Math.max(permits, ...holders.map(({ terms }) => terms.limit));
   return withReadableJson({
     name: textOf(name),
     nameBytes: byteStringToBytes(name),

@@ -7,6 +7,7 @@ import { settleWaiter, type Waiter } from '../runtime/waiter.ts';
 import type { LeaderSideRunner } from '../calls/leader-side-runner.ts';
 
 const BUSY = 'the leader is busy with another change: retry';
+const REASON = 'a command needs it';
 const RETRY_MS = 200;
 
 interface Parts {
@@ -39,6 +40,7 @@ export class FirstUse {
     return waiters.filter((waiter) => {
       const needs = this.#unmetNeeds(waiter);
       if (needs === undefined) return true;
+      if (needs.prefersNewLevel) this.#parts.level.raise(REASON);
       const error = needs.denial ?? this.#raise(needs.level) ?? this.#activate(needs.machines);
       if (error !== undefined) settleWaiter(waiter, { type: 'error', error });
       return error === undefined;
@@ -57,7 +59,7 @@ export class FirstUse {
       const why = level.status().waitsFor ?? 'upgrade all members';
       return new HoldfastError('invalid-command', `${rule}; ${why}`);
     }
-    return level.raise('a command needs it') ? undefined : this.#notNow(rule);
+    return level.raise(REASON) ? undefined : this.#notNow(rule);
   }
 
   /** Leaves it to `apply` to reject a command for a machine that a member lacks or holds back. */

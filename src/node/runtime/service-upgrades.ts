@@ -6,6 +6,8 @@ export interface CommandNeeds {
   /** Undefined if the cluster's level is enough. */
   readonly level: number | undefined;
   readonly machines: readonly string[];
+  /** Whether a higher level would avoid a rejection by `apply`. The command goes on either way. */
+  readonly prefersNewLevel?: boolean;
   /** Present if the caller may not send the command that needs `level`. */
   readonly denial?: HoldfastError;
 }

@@ -70,11 +70,20 @@ export function conflictOf(
         `${own.delayMs} ms already: it must leave before it asks for ${terms.delayMs} ms`,
     );
   }
-  if (first.terms.limit === terms.limit) return undefined;
+  // A session has one entry, which was admitted by its own limit.
+  const used = own !== undefined && isOtherLimit(own, first.terms) ? own : first.terms;
+  if (used.limit === terms.limit) return undefined;
+  const mayDiffer = own === undefined && supports(context.state.level, 'mixedLimits');
+  if (mayDiffer && isOtherLimit(used, terms)) return undefined;
   return registryError(
     'lock-conflict',
-    `${show(name)} is in use as ${describe(first.terms)}, not as ${describe(terms)}`,
+    `${show(name)} is in use as ${describe(used)}, not as ${describe(terms)}`,
   );
+}
+
+/** Whether both are terms of a semaphore, with different limits. */
+export function isOtherLimit(one: LockTerms, other: LockTerms): boolean {
+  return one.mode === 'semaphore' && other.mode === 'semaphore' && one.limit !== other.limit;
 }
 
 function describe({ mode, permits, limit }: LockTerms): string {

@@ -1,8 +1,9 @@
 /** Finds the level and the state machines that a command would be the first to use. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, supports } from '../../base/index.ts';
 import { CurrentAuthorizationState } from '../authorization/authorization-state.ts';
 import { authorize } from '../authorization/authorize.ts';
 import { permissionsForCommand } from '../authorization/command-permissions.ts';
+import { isOtherLimit } from '../commands/locks.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { levelForCommand } from '../schema/codec/command.ts';
 import type { RegistryCommand, RegistryError } from '../schema/types.ts';
@@ -14,6 +15,7 @@ import { decode, machinesIn, partsOf } from './admission.ts';
 export interface CommandNeeds {
   readonly level: number | undefined;
   readonly machines: readonly ByteString[];
+  readonly prefersNewLevel?: boolean;
   readonly denial?: HoldfastError;
 }
 
@@ -25,20 +27,32 @@ export function unmetNeeds(
 ): CommandNeeds | undefined {
   const needed = levelForCommand(bytes);
   const level = needed > clusterLevel ? needed : undefined;
-  if (level === undefined && !state.machines.hasNewer) return undefined;
+  const hasFixedLimits = !supports(clusterLevel, 'mixedLimits');
+  if (level === undefined && !state.machines.hasNewer && !hasFixedLimits) return undefined;
   const decoded = decode(state, bytes);
   if (decoded === undefined) return undefined;
   const { login = GUEST } = decoded.header;
   const machines: ByteString[] = [];
+  let prefersNewLevel = false;
   for (const part of partsOf(state, decoded)) {
     if (part === undefined) continue;
     const unused = machinesIn(part.command).filter((name) => state.machines.isUnused(name));
-    if (level === undefined && unused.length === 0) continue;
+    const mixesLimits = hasFixedLimits && asksForOtherLimit(state, part.command);
+    if (level === undefined && unused.length === 0 && !mixesLimits) continue;
     const denial = denialOf(state, login, part.command);
-    if (denial === undefined) machines.push(...unused);
-    else if (level !== undefined) return { level, machines: [], denial: errorOf(denial) };
+    if (denial === undefined) {
+      machines.push(...unused);
+      prefersNewLevel ||= mixesLimits;
+    } else if (level !== undefined) return { level, machines: [], denial: errorOf(denial) };
   }
-  return level === undefined && machines.length === 0 ? undefined : { level, machines };
+  if (level === undefined && machines.length === 0 && !prefersNewLevel) return undefined;
+  return { level, machines, prefersNewLevel };
+}
+
+function asksForOtherLimit({ store }: RegistryState, command: RegistryCommand): boolean {
+  if (command.type !== 'lock') return false;
+  const first = store.locks.queue(command.name)?.first;
+  return first !== undefined && isOtherLimit(first.terms, command.terms);
 }
 
 function denialOf(

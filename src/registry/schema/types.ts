@@ -37,8 +37,7 @@ export interface LockHolder {
 /**
  * How a lock is held: `exclusive` by one session; `shared` by any number of readers; `semaphore`, a
  * lock with a `limit`, by as many sessions as its permits allow. Exclusive and shared requests wait
- * in one queue. While any session is in the queue of a semaphore, the name stays a semaphore of the
- * same limit.
+ * in one queue. While any session is in the queue of a semaphore, the name stays a semaphore.
  *
  * A held lock decides which session may write the key of the same name. Under an exclusive lock it
  * is the holder, and under a semaphore every holder of permits. Under a shared lock no session may
@@ -51,7 +50,7 @@ export interface LockTerms {
   readonly mode: LockMode;
   /** For a semaphore, the permits that the session takes, from 1 to `limit`; otherwise 0. */
   readonly permits: number;
-  /** For a semaphore, the total permits, on which all queued sessions must agree. Otherwise 0. */
+  /** For a semaphore, the most permits in use once this session is admitted. Otherwise 0. */
   readonly limit: number;
   /**
    * When the holder's session expires, the lock stays taken for this much cluster time. A release

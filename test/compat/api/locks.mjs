@@ -98,7 +98,7 @@ for (const [where, registry] of registries) {
     await registry.lock(`${p}sem`, { session: b, limit: 3 });
     await refused('locked', () => registry.lock(`${p}sem`, { session: c, limit: 3, try: true }));
     await refused('lock-conflict', () =>
-      registry.lock(`${p}sem`, { session: c, limit: 4, try: true }),
+      registry.lock(`${p}sem`, { session: b, limit: 4, try: true }),
     );
     const { locks } = await registry.locks({ prefix: `${p}sem` });
     deepEqual(

@@ -204,6 +204,45 @@ function givingWay(log: Recorder): void {
   log.checkpoint();
 }
 
+/** A node without room for all repeats waits. Two of them are then lost together. */
+function jointLosses(log: Recorder): void {
+  const [a, b] = begin(log);
+  log.each(times(4, () => add()));
+  claim(log, a);
+  lose(log, a);
+  log.time += POLICY.lostDelayMs + 1999;
+  claim(log, b, { count: 3 });
+  log.time += 1;
+  const claims = claim(log, b, { count: 3 });
+  end(log, b, { ...claims, runs: claims.runs.slice(2) }, 'done');
+  log.checkpoint();
+  lose(log, b);
+  log.time += 30_000;
+  const c = log.session();
+  for (let i = 0; i < 3; i++) end(log, c, claim(log, c, keeping({ attempts: 9 })), 'done');
+}
+
+/** A key is replaced or discarded between two dead letters. */
+function supersessions(log: Recorder): void {
+  const [a] = begin(log);
+  for (const command of [keyed(), discard(), keyed({ rule: RULE, data: '2', traceparent: 't' })]) {
+    log.send(keyed());
+    end(log, a, claim(log, a), 'dead');
+    log.send(keyed({ replace: false }));
+    const running = claim(log, a);
+    log.checkpoint();
+    log.send(command);
+    end(log, a, running, 'dead');
+    end(log, a, claim(log, a), 'done');
+    const dead = listed(log).filter(({ state }) => state === 'dead');
+    log.each(dead.map(({ id }) => request({ type: 'retry', id })));
+  }
+  for (let i = 0; i < 2; i++) {
+    nextDate(log, a);
+    end(log, a, claim(log, a), 'done');
+  }
+}
+
 export const JOB_HANDLES: readonly Scenario[] = Object.entries({
   'a withheld job': (log: Recorder) => withheld(log, keeping({ lostRuns: 3 }), () => added(log)),
   'a withheld schedule': (log: Recorder) =>
@@ -212,6 +251,8 @@ export const JOB_HANDLES: readonly Scenario[] = Object.entries({
     withheld(log, {}, (session) => (log.send(keyed({ rule: RULE })), nextDate(log, session))),
   'trials of lost jobs': trials,
   'a date behind a long repeat': patience,
+  'jobs that are lost together': jointLosses,
+  'superseded dead letters': supersessions,
   'replaced jobs': replacements,
   'repeating jobs': repetitions,
   'kept jobs': retention,

@@ -147,7 +147,21 @@ function leases(log: Recorder): void {
 const permits = (count: number, limit = 3) =>
   lock('s', { mode: 'semaphore', permits: count, limit });
 
+function mixedLimits(log: Recorder): void {
+  const sessions = [1, 2, 3, 4, 3].map((limit) => {
+    const session = log.session();
+    const terms = { mode: 'semaphore', permits: 1, limit } as const;
+    log.each([lock('mixed', terms), lock('mixed', { ...terms, limit: 1 })], session);
+    return session;
+  });
+  for (const session of sessions) {
+    log.send(lock('mixed', { mode: 'semaphore', permits: 1, limit: 3 }, false), sessions.at(-1));
+    log.send({ type: 'closeSession', session });
+  }
+}
+
 function locks(log: Recorder): void {
+  mixedLimits(log);
   const [a, b, c] = [log.session(), log.session(), log.session()];
   log.send(lock('l'));
   const { token } = log.expect('lock', lock('l'), a);

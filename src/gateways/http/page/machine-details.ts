@@ -165,7 +165,7 @@ export class MachineDetails implements Details {
       const done = action === 'retry' ? 'runs again' : 'is discarded';
       const hasKey = this.#kind === 'queue' && action === 'retry';
       const failed = hasKey
-        ? 'was not retried. If it is still listed, wait for the other job that has the same key'
+        ? 'was not retried. If it is still listed, its key is in use, or was replaced or discarded'
         : 'is no longer a dead letter';
       this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {

@@ -1,0 +1,108 @@
+/** The jobs of a lost process return together, and a faulty one among them is singled out. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClaimedJob, EndedRun } from '../../src/registry/index.ts';
+import { POLICY, Rig } from './support/job-rig.ts';
+
+const TTL_MS = 15_000;
+const done = ([id, token]: ClaimedJob): EndedRun => [id, token, 'done'];
+
+/** Ends a session, and waits for `lostDelay`. */
+function lose(rig: Rig, session: number, needed: string[] = []): void {
+  rig.closed.add(session);
+  rig.sweep({ missing: [`n${session}`], needed });
+  rig.date += POLICY.lostDelayMs;
+}
+
+/** Returns a rig in which the repeats of so many jobs have just become due. */
+function crashed(count: number): { rig: Rig; ids: string[] } {
+  const rig = new Rig();
+  const ids = Array.from({ length: count }, () => rig.add());
+  rig.claim(1, { count });
+  lose(rig, 1);
+  return { rig, ids };
+}
+
+test('[JOB-37] 100 jobs of 20 s begin again within 90 s of a kill, on one node at a time', () => {
+  for (const slots of [
+    [100, 100],
+    [5, 5, 100],
+    [50, 50],
+  ]) {
+    const { rig } = crashed(100);
+    const workers = slots.map((count) => ({ count, runs: [] as readonly ClaimedJob[], endMs: 0 }));
+    for (let ms = TTL_MS + POLICY.lostDelayMs; ms < 90_000; ms += 1_000) {
+      for (const [i, worker] of workers.entries()) {
+        if (ms < worker.endMs) continue;
+        const ended = worker.runs.map(done);
+        worker.runs = rig.sync(i + 2, { count: worker.count }, { ended }).runs;
+        if (worker.runs.length > 0) worker.endMs = ms + 20_000;
+      }
+      assert.ok(workers.filter(({ runs }) => runs.length > 0).length <= 1);
+      rig.date += 1_000;
+    }
+    assert.equal(rig.queue.succeeded, 100, `with ${slots.join(', ')} free slots`);
+  }
+});
+
+test('[JOB-12] other nodes wait for the last repeat of a node, and clients do not', () => {
+  const { rig, ids } = crashed(4);
+  rig.date += 2_000;
+  const [first, second] = rig.sync(2, { count: 2 }).runs;
+  rig.claim(2, { count: 0 }, [done(second!)]);
+  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 1_000 });
+  const client = { worker: { label: 'client', node: '', since: 9 } };
+  assert.equal(rig.sync(9, { count: 1 }, client).runs[0]?.[0], ids[2]);
+  rig.claim(2, { count: 0 }, [done(first!)]);
+  assert.deepEqual(rig.claim(3), [ids[3]]);
+});
+
+test('[JOB-12] a voter that goes missing during its repeats has 30 s to restart', () => {
+  const { rig, ids } = crashed(3);
+  rig.date += 2_000;
+  rig.claim(2, { count: 0 }, [done(rig.sync(2, { count: 2 }).runs[1]!)]);
+  rig.date += 20_000;
+  rig.sweep({ missing: ['n2'], needed: ['n3', 'n4'] });
+  rig.date += 29_999;
+  assert.deepEqual(rig.claim(3), []);
+  rig.date += 1;
+  assert.deepEqual(rig.claim(3), [ids[2]]);
+});
+
+test('[JOB-37] jobs that are lost together again run alone, and spare the majority', () => {
+  const { rig, ids } = crashed(3);
+  assert.deepEqual(rig.claim(2), ids);
+  lose(rig, 2, ['n3', 'n4']);
+  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 300_000 });
+  rig.sweep();
+  assert.deepEqual(rig.claim(3), [ids[0]]);
+  lose(rig, 3);
+  const { runs } = rig.sync(4);
+  assert.deepEqual(rig.claim(4, {}, runs.map(done)), [ids[2]]);
+  assert.deepEqual([rig.queue.dead, rig.queue.succeeded], [1, 1]);
+});
+
+test('[JOB-37] the only repeat that still runs is a dead letter at its second loss', () => {
+  const { rig } = crashed(3);
+  rig.add();
+  rig.claim(2, {}, rig.sync(2).runs.slice(1, 3).map(done));
+  lose(rig, 2);
+  assert.deepEqual([rig.queue.dead, rig.queue.waiting], [1, 1]);
+});
+
+test('[JOB-37] a last attempt runs beside no other repeat', () => {
+  const last = { queue: 'r', policy: { ...POLICY, attempts: 2 } };
+  for (const wants of [
+    [last, {}],
+    [{}, last],
+  ]) {
+    const rig = new Rig();
+    for (const queue of ['q', 'r']) rig.add('1', queue);
+    for (const want of wants) rig.claim(1, want);
+    lose(rig, 1);
+    assert.deepEqual(
+      wants.map((want) => rig.claim(2, want).length),
+      [1, 0],
+    );
+  }
+});
