@@ -17,6 +17,20 @@ const bugs: readonly Mutant[] = [
     replacement: 'const user = undefined;',
   },
   {
+    id: 'hold-unsorted',
+    breaks: 'withLock takes a list of locks in the given order',
+    file: 'src/client/locks/lock-list.js',
+    text: '.toSorted()',
+    replacement: '',
+  },
+  {
+    id: 'hold-first-limit',
+    breaks: 'a semaphore admits callers by the limit of its first holder',
+    file: 'src/registry/store/lock-queue.js',
+    text: '<= terms.limit',
+    replacement: '<= this.first.terms.limit',
+  },
+  {
     id: 'leader-unleased',
     breaks: 'the signal of a leadership aborts only when the node steps down',
     file: 'src/node/calls/watched-lease.js',

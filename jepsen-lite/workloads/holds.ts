@@ -11,6 +11,7 @@ import { LockCaller, type CallerPlan, type LockPlan } from './holds/caller.ts';
 import { HoldDrills } from './holds/drills.ts';
 import { STUCK_MS, type ProgramContext } from './holds/programs.ts';
 import { RunningProgram } from './holds/running-program.ts';
+import { competeCalmly, keepRunningSections } from './holds/sections.ts';
 import { writeUnawaited } from './holds/unawaited-writes.ts';
 import { pick } from './random-choice.ts';
 import type { CreateWorkload } from './workload.ts';
@@ -64,7 +65,7 @@ export const holdsWorkload: CreateWorkload = () => {
           running = await start(context as ProgramContext, kind);
         }
         if (running === undefined) throw new Error(`all is healed, but no ${kind} starts`);
-        if (kind === breaksIn) await breakCalmly(running);
+        if (kind === breaksIn) await Promise.all([breakCalmly(running), competeCalmly(running)]);
         await stopCalmly(running);
       }
     },
@@ -79,6 +80,7 @@ async function live(running: RunningProgram): Promise<void> {
   };
   for (let i = 0; i < CALLERS; i++) running.spawn(() => keepCalling(running, plan, MAX_REST_MS));
   running.spawn(() => writeUnawaited(running));
+  running.spawn(() => keepRunningSections(running));
   let leftMs = context.random() * MAX_LIFE_MS;
   for (; leftMs > 0 && running.isWorking && !context.stopped(); leftMs -= POLL_MS) {
     await context.pause(POLL_MS);

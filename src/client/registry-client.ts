@@ -21,7 +21,6 @@ import type { ChangesOptions, ChangesPage, KnownSession, Timeline } from './api/
 import type { ClusterLimits } from './api/limits.ts';
 import type {
   AcquireOptions,
-  HeldLock,
   Lock,
   LockOptions,
   LockQueueEntry,
@@ -59,6 +58,7 @@ import type { Link } from './link/link.ts';
 import type { MemberCalls } from './link/member-calls.ts';
 import { RegistryElection } from './elections/election.ts';
 import { LockCalls } from './locks/lock-calls.ts';
+import type { LockBody } from './locks/lock-list.ts';
 import { listLocks, lockQueue } from './locks/lock-reads.ts';
 import { dropMachine } from './machines/drop-machine.ts';
 import { machineCalls } from './machines/raw-machine.ts';
@@ -219,9 +219,9 @@ export class RegistryClient implements Registry {
   }
 
   withLock<T>(
-    name: Key,
-    options: WithLockOptions | ((lock: HeldLock) => Promise<T>),
-    body?: (lock: HeldLock) => Promise<T>,
+    name: Key | readonly Key[],
+    options: WithLockOptions | LockBody<T>,
+    body?: LockBody<T>,
   ): Promise<T> {
     // Options after the function are rejected, since ignoring them would drop a `try` silently.
     if (typeof options === 'function')

@@ -171,9 +171,10 @@ test('[LOCK-122] a lock taken inside itself is waited for with one warning', asy
   await time.until(registry.close());
 });
 
-test('[LOCK-122] waiting for others, with a limit or as a candidate is no mistake', async () => {
+test('[LOCK-123] each lock with a long wait is named, but no election', async () => {
   const { time, registry, another } = harness();
-  time.warn = (text) => assert.fail(text);
+  const named: string[] = [];
+  time.warn = (text) => void named.push(text.split("'")[1]!);
   const other = await time.until(another().acquire('n'));
   const waiting = [registry.acquire('n'), registry.acquire('n')];
   const own = await time.until(registry.acquire('m'));
@@ -186,6 +187,7 @@ test('[LOCK-122] waiting for others, with a limit or as a candidate is no mistak
   await time.until((await time.until(waiting[0]!)).unlock());
   await time.until((await time.until(waiting[1]!)).unlock());
   await time.until((await time.until(next)).resign());
+  assert.deepEqual(named.toSorted(), ['m', 'n']);
 });
 
 test('[LOCK-62] withLock without a function is rejected before the lock is taken', async () => {

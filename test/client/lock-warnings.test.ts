@@ -25,7 +25,10 @@ test('[LOCK-122] a call nested after an await is reported, at once on Node.js 24
   assert.equal(warnings.length, HAS_CONTEXT ? 1 : 0);
   await time.advance(20_000);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0]!, HAS_CONTEXT ? /'k' inside the function/ : /waited 5 s for lock 'k'/);
+  assert.match(
+    warnings[0]!,
+    HAS_CONTEXT ? /'k' inside the function/ : /'k', held by .* this client/,
+  );
 });
 
 test('[LOCK-122] calls that only compete get no advice to share a session', async () => {
@@ -33,14 +36,12 @@ test('[LOCK-122] calls that only compete get no advice to share a session', asyn
   const calls = [1, 2].map(() => registry.withLock('k', () => work(6_000)));
   await time.advance(100);
   const { message } = await time.until(failure(registry.acquire('k', { wait: 100 })));
-  const hint = '; another call of this client has it, and must not await this one';
-  assert.equal(message, `lock 'k' was not free within 100 ms${HAS_CONTEXT ? '' : hint}`);
+  assert.equal(message, "lock 'k' was not free within 100 ms");
   const tried = await time.until(failure(registry.acquire('k', { try: true })));
   assert.equal(tried.code, 'locked');
   assert.doesNotMatch(tried.message, /pass/);
   await time.until(Promise.all(calls));
-  assert.equal(warnings.length, HAS_CONTEXT ? 0 : 1);
-  assert.doesNotMatch(warnings.join(), /session/);
+  assert.deepEqual(warnings, []);
 });
 
 test('[LOCK-122] work that outlasts the function which began it is not nested', async () => {
@@ -70,4 +71,24 @@ test('[LOCK-323] so do functions that begin one after another', async () => {
   const call = (): Promise<void> => registry.withLock('k', options, () => work(1_000));
   await time.until(Promise.all([0, 50, 100, 150].map((ms) => work(ms).then(call))));
   assert.equal(warnings.length, 1);
+});
+
+test('[LOCK-123] a long wait warns once, and names the lock and its holder', async () => {
+  for (const options of [{}, { wait: '1h' }, { limit: 1 }]) {
+    const { time, registry, another, warnings } = warned();
+    Object.assign(time, { program: { name: 'shop', host: 'web1', pid: 7 } });
+    const { session } = await time.until(another().acquire('k', options));
+    for (let i = 0; i < 3; i++) void registry.acquire('k', options);
+    await time.advance(9_900);
+    assert.equal(warnings.length, 0);
+    await time.advance(120_000);
+    const holder = `session ${session} of shop (pid 7 on web1)`;
+    assert.deepEqual(
+      warnings.map((text) => text.split('. ')[0]),
+      [`a call has waited 10 s for lock 'k', held by ${holder}`],
+    );
+    void registry.acquire('k', options);
+    await time.advance(11_000);
+    assert.equal(warnings.length, 2);
+  }
 });

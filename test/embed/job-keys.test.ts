@@ -258,7 +258,7 @@ test('[JOB-30] a name gets a new handler and rule while the old handler drains',
   assert.deepEqual(seen, ['old at 60', 'new at 300']);
 });
 
-const refuse = () => Promise.reject(new PermanentError('no'));
+const failForGood = () => Promise.reject(new PermanentError('no'));
 
 /** Retries all dead letters in turn, and returns the data of those that were accepted. */
 async function retryAll(jobs: ReturnType<typeof testJobs>): Promise<unknown[]> {
@@ -272,7 +272,7 @@ async function retryAll(jobs: ReturnType<typeof testJobs>): Promise<unknown[]> {
 
 test('[JOB-38] replace and discard supersede all dead letters of their key', async () => {
   const { jobs, queue } = begin();
-  queue.work(refuse, quiet);
+  queue.work(failForGood, quiet);
   for (const [data, key] of Object.entries({ a: 'k', b: 'k', other: 'k2' })) {
     await queue.add(data, { key });
     await jobs.advance();
@@ -290,7 +290,7 @@ test('[JOB-38] they also supersede a running job that fails afterwards', async (
   for (const options of [replace, { ...replace, cron: '0 0 1 1 *' }, undefined]) {
     const { jobs, queue } = begin();
     const [opened, open] = gate();
-    queue.work((data) => data === 'old' && opened.then(refuse), quiet);
+    queue.work((data) => data === 'old' && opened.then(failForGood), quiet);
     const { id } = await queue.add('old', replace);
     await jobs.advance();
     await (options ? queue.add('new', options) : queue.discard('k'));
@@ -302,7 +302,7 @@ test('[JOB-38] they also supersede a running job that fails afterwards', async (
 
 test('[JOB-38] a new rule supersedes the dead dates only if its data differ', async () => {
   const { jobs, queue } = begin();
-  queue.work(refuse, quiet);
+  queue.work(failForGood, quiet);
   await queue.add('a', { ...replace, cron: '* * * * *' });
   await jobs.advance('2m');
   await queue.add('a', { ...replace, cron: '0 0 * * *' });

@@ -25,7 +25,14 @@ test('[JEPSEN-470] the workload holds passes, and reaches all of its situations'
 
 /** `npm run test:long` runs it. */
 const skip = process.env['HOLDFAST_LONG'] === undefined || IS_QUICK;
-const BUGS = ['hold-nested', 'hold-unfenced', 'leader-unleased', 'write-order'];
+const BUGS = [
+  'hold-nested',
+  'hold-unfenced',
+  'hold-unsorted',
+  'hold-first-limit',
+  'leader-unleased',
+  'write-order',
+];
 
 test(`[JEPSEN-470] it finds the planted bugs ${BUGS.join(', ')}`, { skip }, async () => {
   const options = ['--only', BUGS.join(), '--time', '8s', '--no-shrink', '-w', 'json'];

@@ -141,7 +141,7 @@ class Service {
   /** Takes a permit of one semaphore in a new session. */
   async takePermit(limit: number): Promise<string> {
     await this.send(OPEN);
-    const session = this.cluster.status('a').appliedIndex as number as SessionId;
+    const session = this.cluster.status('a').appliedIndex as SessionId;
     const terms = { mode: 'semaphore', permits: 1, limit, delayMs: 0 } as const;
     const lock = { type: 'lock', name: 's', wait: false, metadata: PUT.value, terms } as const;
     return await this.send(lock, { ...BARE_HEADER, session });

@@ -3,8 +3,10 @@ import { ruleChecker } from '../rules.ts';
 import type { Checker } from '../verdict.ts';
 import {
   breaksAreNoticed,
+  competitorsSucceed,
   delaysAreKept,
   formerHoldersAreFenced,
+  limitsAreKept,
   noLostUpdate,
   nothingIsLeft,
   oneHolder,
@@ -28,6 +30,8 @@ export const holdsChecker: Checker = ruleChecker({
     writesKeepOrder,
     oneLeader,
     nothingIsLeft,
+    limitsAreKept,
+    competitorsSucceed,
   ],
   counts: (view) => ({
     holds: view.holds.length,

@@ -7,6 +7,8 @@
  * | `caller`       | lock | `Caller`   |                                           |
  * | a `HoldCall`   | lock | `Take`     | the token, or null if the program stopped |
  * | `lead`         |      | `Lead`     |                                           |
+ * | `section`      | lock | `Section`  |                                           |
+ * | `competed`     | locks |           | whether a calm call succeeded             |
  * | `holding`      |      | hold ids   | (their signals have not aborted)          |
  * | `lost`         | lock | hold id    | the code of the signal's reason           |
  * | `end`          | lock | hold id    |                                           |
@@ -59,6 +61,14 @@ export interface Take {
   readonly delayMs: number;
   /** Whether the caller has another hold. */
   readonly isNested: boolean;
+}
+
+/** One lock of a function that has begun under a list of locks. */
+export interface Section {
+  readonly hold: number;
+  readonly token: number;
+  /** 1 for an exclusive lock. */
+  readonly limit: number;
 }
 
 /** One item of `leaderships()`. */

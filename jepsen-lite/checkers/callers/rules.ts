@@ -178,3 +178,29 @@ export const nothingIsLeft: Rule<HoldsView> = (view) =>
     const message = `${left.value as string} has stopped, but the queue of ${left.key} still has`;
     return { message: `${message} session ${sessions.join(', ')}`, operations: [left] };
   });
+
+/** No function begins beyond its own limit, or beside one with a limit of 1. */
+export const limitsAreKept: Rule<HoldsView> = ({ sections }) =>
+  first(sections, ({ begin, token, limit }) => {
+    const holders = sections.filter((one) => {
+      const isEarlier = one.begin.key === begin.key && one.token < token;
+      return isEarlier && (one.looks.at(-1)?.call ?? 0) > begin.call;
+    });
+    if (holders.length < limit && holders.every((one) => one.limit > 1)) return undefined;
+    const others = `holders with the limits ${holders.map((one) => one.limit).join(', ')}`;
+    return {
+      message: `a function with the limit ${limit} got ${begin.key} beside ${others}`,
+      operations: [...holders.map((one) => one.begin), begin],
+    };
+  });
+
+/** Lists in opposite orders do not deadlock, and different limits do not conflict. */
+export const competitorsSucceed: Rule<HoldsView> = (view) => {
+  const failed = view.named('competed').find(({ output }) => output === false);
+  return (
+    failed && {
+      message: `all is healed, but withLock of ${failed.key} failed`,
+      operations: [failed],
+    }
+  );
+};

@@ -1,6 +1,7 @@
 /** The holds in a history of the workload `holds`, as their callers saw them. */
 import type { Operation } from '../../history/operation.ts';
-import { GUARDED_CALLS, HOLD_CALLS, type Caller, type Lead, type Take } from './records.ts';
+import { GUARDED_CALLS, HOLD_CALLS } from './records.ts';
+import type { Caller, Lead, Section, Take } from './records.ts';
 
 /** What a program saw of one signal. */
 export interface Seen {
@@ -32,12 +33,17 @@ export interface NodeLead extends Seen, Lead {
   readonly lead: Operation;
 }
 
+interface SeenSection extends Seen, Section {
+  readonly begin: Operation;
+}
+
 export interface HoldsView {
   /** Returns the operations with these names, in the order of their calls. */
   named(...names: readonly string[]): readonly Operation[];
   readonly callers: ReadonlyMap<number, KnownCaller>;
   readonly holds: readonly CallerHold[];
   readonly leads: readonly NodeLead[];
+  readonly sections: readonly SeenSection[];
   /** The writes to the keys of locks that the cluster has acknowledged. */
   readonly writes: readonly Operation[];
 }
@@ -64,7 +70,17 @@ export function viewOf(history: readonly Operation[]): HoldsView {
   const leads = named('lead').map((lead) => {
     return { ...seen((lead.value as Lead).hold), ...(lead.value as Lead), lead };
   });
-  return { named, callers, holds, leads, writes: named(...GUARDED_CALLS).filter(hasOutput) };
+  const sections = named('section').map((begin) => {
+    return { ...seen((begin.value as Section).hold), ...(begin.value as Section), begin };
+  });
+  return {
+    named,
+    callers,
+    holds,
+    leads,
+    sections,
+    writes: named(...GUARDED_CALLS).filter(hasOutput),
+  };
 }
 
 export function hasOutput({ type, output }: Operation): boolean {

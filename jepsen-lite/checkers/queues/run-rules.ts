@@ -91,7 +91,7 @@ export const lostJobsReturn: Rule<JobsView> = ({ eras: [era] }) =>
     const { program, ids } = inherited.value as Inherited;
     const id = ids.find((one) => !era!.jobs.get(one)?.some((run) => run.program === program));
     if (id === undefined) return undefined;
-    const message = `${id} was lost with other jobs, and did not return although ${program} was free`;
+    const message = `${id} was lost with others, and did not return although ${program} was free`;
     return { message, operations: [inherited] };
   });
 

@@ -94,3 +94,11 @@ export interface HeldLock {
    */
   readonly signal: AbortSignal;
 }
+/** What `withLock` passes to its body for a list of names. */
+export interface HeldLocks {
+  readonly session: number;
+  /** The fencing token of each name, in the order of the list. */
+  readonly tokens: readonly number[];
+  /** Aborts when any of the locks is lost; see `HeldLock.signal`. */
+  readonly signal: AbortSignal;
+}

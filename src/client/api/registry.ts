@@ -22,6 +22,7 @@ import type { ClusterLimits } from './limits.ts';
 import type {
   AcquireOptions,
   HeldLock,
+  HeldLocks,
   Lock,
   LockOptions,
   LockQueueEntry,
@@ -247,7 +248,18 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * });
    */
   withLock<T>(name: Key, body: (lock: HeldLock) => Promise<T>): Promise<T>;
-  /** The same with options, such as `try` or `wait`. */
+  /**
+   * Runs `body` while holding several locks in one session. They are taken in sorted order, so two
+   * lists cannot deadlock. If one cannot be taken, the others are released.
+   */
+  withLock<T>(names: readonly Key[], body: (locks: HeldLocks) => Promise<T>): Promise<T>;
+  /** Takes several locks with the same options. `wait` limits the time for all together. */
+  withLock<T>(
+    names: readonly Key[],
+    options: WithLockOptions,
+    body: (locks: HeldLocks) => Promise<T>,
+  ): Promise<T>;
+  /** Takes one lock with options, such as `try` or `wait`. */
   withLock<T>(
     name: Key,
     options: WithLockOptions,

@@ -56,8 +56,7 @@ export class RegistryElection implements Election {
     knownOptions('campaign', options);
     // Encode first: an invalid value fails before the wait, and the caller may reuse its buffers.
     const proclaimed = encodeValue(value);
-    // No warning of a deadlock: candidates in one process may wait for each other indefinitely.
-    const request = { ...lockRequest(options), mayBlockItself: false, isCandidate: true };
+    const request = { ...lockRequest(options), isCandidate: true };
     const label = `election ${typeof this.#name === 'string' ? this.#name : 'of bytes'}`;
     const key = encodeKey(this.#name, 'name');
     const hold = await this.#lockCalls.hold(key, 'acquire', request, label);

@@ -2,7 +2,7 @@ import { HoldfastError, NEWEST_LEVEL, utf8ToByteString } from '../../base/index.
 import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
-import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
+import type { AcquireOptions, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
@@ -20,6 +20,7 @@ import { fenceOf, isRunning, type Kind } from './entry.ts';
 import { Fences } from './fences.ts';
 import { Hold, release } from './hold.ts';
 import { errorOf, isOver, lostInFunction } from './lock-errors.ts';
+import { lockList, type LockBody } from './lock-list.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
 import { ownHold } from './own-hold.ts';
@@ -71,9 +72,9 @@ export class LockCalls {
   }
 
   async withLock<T>(
-    name: Key,
+    names: Key | readonly Key[],
     options: WithLockOptions,
-    body: ((lock: HeldLock) => Promise<T>) | undefined,
+    body: LockBody<T> | undefined,
   ): Promise<T> {
     if (typeof body !== 'function') {
       const example = "withLock('jobs/nightly', { wait: '5s' }, async ({ signal }) => { ... })";
@@ -81,20 +82,22 @@ export class LockCalls {
     }
     knownOptions('withLock', options);
     const origin = this.#warnings.origin();
-    const hold = await this.hold(encodeKey(name, 'name'), 'function', lockRequest(options));
+    const list = lockList(names);
+    const holds = await this.#holdAll(list.names, lockRequest(options), origin);
     const { environment, functions } = this.#calls;
-    const { session, token, signal } = hold;
-    if (signal.aborted) {
-      await this.cleanUp(hold.dispose());
-      throw signal.reason;
+    const held = list.held(holds);
+    if (held.signal.aborted) {
+      await this.#giveUp(holds);
+      throw held.signal.reason;
     }
-    const call = (): Promise<T> => body({ name: hold.name, session, token, signal });
+    const call = (): Promise<T> => body(held as Parameters<typeof body>[0]);
     const begunAtMs = environment.now();
-    const description = `the function under lock '${hold.name}'`;
-    const counted = { description, fields: { lock: hold.name }, session };
+    const lock = holds.map(({ name }) => name).join(', ');
+    const description = `the function under lock '${lock}'`;
+    const counted = { description, fields: { lock }, session: held.session };
     // The function may close the client before its first `await`, so it is counted first.
     functions.add(counted);
-    const running = (async () => await this.#warnings.run(hold, origin, call))();
+    const running = (async () => await this.#warnings.run(holds, origin, call))();
     const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
     let failure: unknown;
     try {
@@ -105,8 +108,47 @@ export class LockCalls {
     } finally {
       functions.delete(counted);
       const wasBlocked = beganBlocking || (environment.stallSince?.(begunAtMs) ?? 0) > 0;
-      await this.#endAfterFunction(hold, wasBlocked, failure);
+      await this.#endAll(holds, (hold) => this.#endAfterFunction(hold, wasBlocked, failure));
     }
+  }
+
+  /** Takes all locks of a function in one session, or none. */
+  async #holdAll(
+    names: readonly ByteString[],
+    request: LockRequest,
+    origin: Origin,
+  ): Promise<Hold[]> {
+    const { environment } = this.#calls;
+    const sinceMs = environment.now();
+    const first = await this.hold(names[0]!, 'function', request);
+    const session = first.entry.home.opened ?? first.session;
+    const holds = [first];
+    try {
+      for (const name of names.slice(1)) {
+        const rest = { ...request, waitedMs: environment.now() - sinceMs };
+        holds.push(await this.#holdIn(name, 'function', rest, origin, session));
+      }
+      return holds;
+    } catch (error) {
+      await this.#giveUp(holds);
+      throw error;
+    }
+  }
+
+  #giveUp(holds: readonly Hold[]): Promise<void> {
+    return this.#endAll(holds, (hold) => this.cleanUp(hold.dispose()));
+  }
+
+  /** Ends the first hold last, since that may close the session of all. Rejects if any end does. */
+  #endAll(holds: readonly Hold[], end: (hold: Hold) => Promise<void>): Promise<void> {
+    if (holds.length === 1) return end(holds[0]!);
+    const others = holds.slice(1).map(end);
+    const endFirst = async (): Promise<void> => {
+      await Promise.allSettled(others);
+      await end(holds[0]!);
+      await Promise.all(others);
+    };
+    return this.#work.add(endFirst());
   }
 
   /**

@@ -74,11 +74,8 @@ export interface LockRequest {
   readonly waitMs: number | undefined;
   /** The timeout of each request; undefined for the client's default. */
   readonly timeoutMs: number | undefined;
-  /**
-   * Whether the request would deadlock if this program already held the lock: it is exclusive, and
-   * waits without a limit.
-   */
-  readonly mayBlockItself: boolean;
+  /** The part of `waitMs` that the earlier locks of a list have taken. */
+  readonly waitedMs?: number;
   /** Set in an election, where a long wait is normal. */
   readonly isCandidate?: boolean;
 }
@@ -91,10 +88,9 @@ export function lockRequest(options: WithLockOptions): LockRequest {
   const waitMs = waitOf(options);
   const metadata = encodeMetadata(options.metadata);
   const terms = termsOf(options);
-  const mayBlockItself = waitMs === undefined && terms.mode === 'exclusive';
   const { timeout } = options;
   const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, 'timeout');
-  return { options, terms, metadata, waitMs, timeoutMs, mayBlockItself };
+  return { options, terms, metadata, waitMs, timeoutMs };
 }
 
 function waitOf(options: LockOptions): number | undefined {

@@ -63,15 +63,11 @@ export class Attempt {
   }
 
   /** @param onQueued called if the lock is taken; returns a hint for `lock-timeout` */
-  async lock(
-    kind: Kind,
-    request: LockRequest,
-    onQueued: (end: WaitEnd) => () => string,
-  ): Promise<Hold> {
+  async lock(kind: Kind, request: LockRequest, onQueued: (end: WaitEnd) => string): Promise<Hold> {
     const [entry, calls, caller, end] = [this.#entry, this.#calls, this.#caller, this.#end];
-    const { terms, first, waitMs = Infinity } = request;
+    const { terms, first, waitMs = Infinity, waitedMs = 0 } = request;
     const { opened, id } = entry.home;
-    const untilMs = calls.environment.now() + waitMs;
+    const untilMs = calls.environment.now() + waitMs - waitedMs;
     caller.onLoss = (loss) => end.end(errorOf(loss, textOf(entry.name)));
     let endWait: (() => void) | undefined;
     try {
@@ -95,11 +91,7 @@ export class Attempt {
         const hint = onQueued(end);
         const text = `lock '${textOf(entry.name)}' was not free within ${waitMs} ms`;
         const leftMs = request.waitMs && Math.max(0, untilMs - calls.environment.now());
-        end.after(
-          leftMs,
-          calls.environment,
-          () => new HoldfastError('lock-timeout', text + hint()),
-        );
+        end.after(leftMs, calls.environment, () => new HoldfastError('lock-timeout', text + hint));
         if (!request.isCandidate) endWait = beginLockWait(calls.environment);
         entry.revision = await untilHeld(calls, entry.place(token), end);
       }

@@ -6,12 +6,9 @@ import { isRunning } from './entry.ts';
 import type { Hold } from './hold.ts';
 import type { LockRequest } from './lock-values.ts';
 import type { EntryDriver, Locks } from './locks.ts';
+import { LongWaits } from './long-waits.ts';
 
 const REMEDY = 'to take a lock again while you hold it, pass { session: lock.session }';
-/** How long a call waits before it looks for a holder that it may be nested in. */
-const SUSPICIOUS_MS = 5_000;
-/** The most long waits that look for one. A deadlock shows early in a program's run. */
-const MAX_SUSPECTED = 100;
 /** Without a context, up to so many functions under one lock count as nested. */
 const MAX_DEPTH = 3;
 
@@ -33,23 +30,37 @@ export interface Origin {
 
 export class Warnings {
   readonly #locks: Locks;
+  readonly #longWaits: LongWaits;
   readonly #given = new Set<string>();
   /** The functions that have begun, by their callers. */
   readonly #numbers = new WeakMap<object, number>();
   #begun = 0;
   #onStack: readonly Hold[] = [];
-  #suspected = 0;
 
   constructor(locks: Locks) {
     this.#locks = locks;
+    this.#longWaits = new LongWaits(locks.calls);
   }
 
   origin(): Origin {
     return { outer: context?.getStore() ?? this.#onStack, begun: this.#begun };
   }
 
-  /** Calls the function of a hold. Warns if it overlaps another that it is not nested in. */
-  run<T>(hold: Hold, { outer, begun }: Origin, body: () => T): T {
+  /** Calls the function of these holds. */
+  run<T>(own: readonly Hold[], origin: Origin, body: () => T): T {
+    for (const hold of own) this.#begin(hold, origin);
+    const holds = [...origin.outer.filter(({ isEnded }) => !isEnded), ...own];
+    if (context !== undefined) return context.run(holds, body);
+    this.#onStack = holds;
+    try {
+      return body();
+    } finally {
+      this.#onStack = [];
+    }
+  }
+
+  /** Warns if the function of a hold overlaps another that it is not nested in. */
+  #begin(hold: Hold, { outer, begun }: Origin): void {
     const running = hold.entry.state.users.filter(isRunning);
     const isBeside = context !== undefined || running.length > MAX_DEPTH;
     const overlaps = running.some(({ caller }) => {
@@ -62,54 +73,26 @@ export class Warnings {
       this.#warnOnce('overlap', `${text}. A session holds a lock for all its calls: ${remedy}`);
     }
     this.#numbers.set(hold.caller, ++this.#begun);
-    const holds = [...outer.filter(({ isEnded }) => !isEnded), hold];
-    if (context !== undefined) return context.run(holds, body);
-    this.#onStack = holds;
-    try {
-      return body();
-    } finally {
-      this.#onStack = [];
-    }
   }
 
   /** Called when a call has to wait for its lock. Returns a hint for its `lock-timeout`. */
-  queued(
-    name: EntryDriver['name'],
-    request: LockRequest,
-    { outer }: Origin,
-    end: WaitEnd,
-  ): () => string {
+  queued(name: EntryDriver['name'], request: LockRequest, { outer }: Origin, end: WaitEnd): string {
     const { environment } = this.#locks.calls;
-    const { waitMs, timeoutMs, mayBlockItself } = request;
+    const { waitMs, timeoutMs, isCandidate } = request;
     const lock = `lock '${textOf(name)}'`;
     const held = outer.filter((one) => !one.isEnded && !one.signal.aborted);
     if (held.some(({ entry }) => entry.name === name && entry.home.locks === this.#locks)) {
       const text = `a call waits for ${lock} inside the function that holds it: ${REMEDY}`;
       this.#warnOnce('nested', text);
-      return () => `; ${text}`;
+      return `; ${text}`;
     }
-    if (mayBlockItself && environment.warn !== undefined) {
-      const since = `a call has waited ${SUSPICIOUS_MS / 1_000} s for ${lock}`;
-      const rule = 'If that holder awaits the call, both wait for ever: set `wait` to limit it';
-      const text = `${since}, which another call of this client has. ${rule}`;
-      end.whenLasting(SUSPICIOUS_MS, environment, () => {
-        if (this.#mayBeNested(name)) this.#warnOnce('suspected', text);
-      });
-    }
+    if (!isCandidate) this.#longWaits.watch(name, end);
     if (waitMs === undefined && timeoutMs !== undefined && environment.warn !== undefined) {
       const rule = '`timeout` limits each request. To limit the wait for the lock, set `wait`';
       const text = `a call still waits for ${lock} after ${timeoutMs} ms: ${rule}`;
       end.whenLasting(timeoutMs, environment, () => this.#warnOnce('timeout', text));
     }
-    const hint = '; another call of this client has it, and must not await this one';
-    return () => (this.#mayBeNested(name) ? hint : '');
-  }
-
-  /** Looks for the holders that no context shows: handles, and functions before Node.js 24. */
-  #mayBeNested(name: EntryDriver['name']): boolean {
-    if (++this.#suspected > MAX_SUSPECTED) return false;
-    const users = this.#locks.all().flatMap((one) => (one.name === name ? one.state.users : []));
-    return users.some((one) => one.stage === 'holding' && !(context && isRunning(one)));
+    return '';
   }
 
   #warnOnce(subject: string, text: string): void {

@@ -85,6 +85,12 @@ for (const [where, registry] of registries) {
     await Promise.all([one.close(), two.close()]);
   });
 
+  await check(`${where}: a list of locks`, async () => {
+    await registry.withLock([`${p}to`, `${p}from`], { wait: '5s' }, async ({ tokens, signal }) => {
+      deepEqual([tokens.length, signal.aborted], [2, false]);
+    });
+  });
+
   await check(`${where}: shared locks and semaphores`, async () => {
     const sessions = await Promise.all([1, 2, 3].map(() => registry.openSession({ ttl: '10s' })));
     const [a, b, c] = sessions;

@@ -6,6 +6,7 @@ export async function locking(one: hf.Registry): Promise<void> {
   const held: hf.Lock = await one.lock('a', lock);
   is<[string, number, number, hf.LockMode]>([held.name, held.session, held.token, held.mode]);
   await held.unlock(call);
+  is<readonly number[]>(await one.withLock(['a', 'b'], async (all: hf.HeldLocks) => all.tokens));
   await one.unlock('a', { session: 1, token: 1 } satisfies hf.LockRef, call);
   is<number>(
     await one.withLock(

@@ -148,14 +148,14 @@ const permits = (count: number, limit = 3) =>
   lock('s', { mode: 'semaphore', permits: count, limit });
 
 function mixedLimits(log: Recorder): void {
-  const sessions = [1, 2, 3, 4, 3].map((limit) => {
+  const callers = [1, 2, 3, 4, 3].map((limit) => {
     const session = log.session();
     const terms = { mode: 'semaphore', permits: 1, limit } as const;
     log.each([lock('mixed', terms), lock('mixed', { ...terms, limit: 1 })], session);
     return session;
   });
-  for (const session of sessions) {
-    log.send(lock('mixed', { mode: 'semaphore', permits: 1, limit: 3 }, false), sessions.at(-1));
+  for (const session of callers) {
+    log.send(lock('mixed', { mode: 'semaphore', permits: 1, limit: 3 }, false), callers.at(-1));
     log.send({ type: 'closeSession', session });
   }
 }

@@ -1,0 +1,59 @@
+/** Warns of calls that wait long for a lock. A deadlock has no other sign. */
+import type { ByteString } from '../../registry/schema/index.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { resultOf } from '../calls/results.ts';
+import { sessionWithKeys } from '../sessions/session-keys.ts';
+import type { WaitEnd } from '../time/waiting.ts';
+import { textOf } from '../values/records.ts';
+
+const LONG_MS = 10_000;
+/** After a warning, other waits for that lock cause none for this time. */
+const QUIET_MS = 60_000;
+const REMEDY =
+  'If the holder waits for this call, neither ends: set `wait`, ' +
+  'and take several locks with withLock([a, b], fn)';
+
+export class LongWaits {
+  readonly #calls: RegistryCalls;
+  /** By lock, the earliest first. */
+  readonly #quietUntilMs = new Map<ByteString, number>();
+
+  constructor(calls: RegistryCalls) {
+    this.#calls = calls;
+  }
+
+  watch(name: ByteString, end: WaitEnd): void {
+    const { environment } = this.#calls;
+    if (environment.warn === undefined) return;
+    end.whenLasting(LONG_MS, environment, () => void this.#warn(name));
+  }
+
+  async #warn(name: ByteString): Promise<void> {
+    const { environment } = this.#calls;
+    const nowMs = environment.now();
+    for (const [one, untilMs] of this.#quietUntilMs) {
+      if (untilMs > nowMs) break;
+      this.#quietUntilMs.delete(one);
+    }
+    if (this.#quietUntilMs.has(name)) return;
+    this.#quietUntilMs.set(name, nowMs + QUIET_MS);
+    const lock = textOf(name);
+    const holder = await holderOf(this.#calls, name).catch(() => undefined);
+    const held = holder === undefined ? 'whose holder is unknown' : `held by ${holder}`;
+    const fact = `a call has waited ${LONG_MS / 1_000} s for lock '${lock}', ${held}`;
+    environment.warn?.(`${fact}. ${REMEDY}`, { lock });
+  }
+}
+
+/** Describes the earliest holder. A caller may lack the permission to read its session. */
+async function holderOf(calls: RegistryCalls, name: ByteString): Promise<string | undefined> {
+  const query = { type: 'lockQueue', name, limit: 1, after: 0 } as const;
+  const result = await calls.query(query, 'linearizable', calls.deadline(undefined));
+  const [holder] = resultOf(result, 'lockQueue').queue;
+  if (holder === undefined) return undefined;
+  const session = `session ${holder.session}`;
+  if (calls.sessions.find(holder.session) !== undefined) return `${session} of this client`;
+  const details = await sessionWithKeys(calls, holder.session, { limit: 1 }).catch(() => undefined);
+  const client = details?.client;
+  return client ? `${session} of ${client.name} (pid ${client.pid} on ${client.host})` : session;
+}
