@@ -157,6 +157,8 @@ const FEATURES = {
   supersededJobs: 7,
   /** Only the first run of a key's rule has the trace context of its addition. */
   untracedDates: 7,
+  /** A run whose process is killed after it has announced its stop counts as no attempt. */
+  killedDrains: 7,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -26,8 +26,8 @@ const AS_CLIENT =
   'Run the same program on servers that stay up, and set HOLDFAST_ENDPOINTS to their addresses, ' +
   'with their HOLDFAST_SECRET';
 const ON_VOLUME =
-  'For a single instance with a volume, set HOLDFAST_DISCOVER=local, and HOLDFAST_DATA to a ' +
-  'folder on that volume';
+  'A single instance with a volume can have HOLDFAST_DISCOVER=local instead, with HOLDFAST_DATA ' +
+  'on that volume. Set the secret and the backups there too: they carry the data to later replicas';
 
 function asReplicas(name: string): string {
   return `Set HOLDFAST_DISCOVER=dns:${name}:7400, HOLDFAST_SECRET and HOLDFAST_BACKUPS`;
@@ -73,7 +73,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
       local: 'one-instance',
       remedy: privateSpaceName
         ? asReplicas(privateSpaceName)
-        : 'For a single dyno without preboot, set HOLDFAST_DISCOVER=local and ' +
+        : 'For a single dyno without preboot, set HOLDFAST_DISCOVER=local, HOLDFAST_SECRET and ' +
           `HOLDFAST_BACKUPS=s3://BUCKET/NAME. Several dynos cannot reach each other. ${AS_CLIENT}`,
     },
     // The platforms above may run on Kubernetes, and Knative on it sets the variable of Cloud Run.

@@ -136,6 +136,8 @@ function remove(queues: Queues, session: number, worker: Worker): void {
   const { state, date } = queues;
   const isRecovered = queues.has('isolatedRepeats') && queues.call.isOnHold();
   const joint = jointRepeats(queues, session);
+  // Most hosts kill a process before its drain is over, which is no fault of its jobs.
+  const wasStopping = worker.isLeaving === true && queues.has('killedDrains');
   leave(queues, session, false);
   for (const name of worker.queues) {
     const { attempts, lostRuns, lostDelayMs } = state.policies.get([name, session])!;
@@ -147,7 +149,8 @@ function remove(queues: Queues, session: number, worker: Worker): void {
       const isLast = job.attempt >= attempts || (lost >= lostRuns && !joint.has(idOf(job)));
       // A recovery has left a single copy of the data, and this job may be the cause.
       const blamed = isRecovered ? { ...job, isSuspect: true as const } : job;
-      fail(queues, blamed, { error, retryAt: isLast ? undefined : retryAt, lost });
+      if (wasStopping) giveBack(queues, job, retryAt);
+      else fail(queues, blamed, { error, retryAt: isLast ? undefined : retryAt, lost });
       // Its slot of `limit` is free.
       queues.wake(name);
     }

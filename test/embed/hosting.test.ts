@@ -13,7 +13,7 @@ test("[SERVICE-50] the start's error has the remedy of its platform", () => {
     [FLY, /dns:shop\.internal:7400.*with a volume/],
     [{ ...RENDER, RENDER_DISCOVERY_SERVICE: 'shop-discovery' }, /on Render.*dns:shop-discovery/],
     [RAILWAY, /dns:shop\.railway\.internal:7400/],
-    [{ DYNO: 'web.1' }, /^(?!.*=dns).*=local and HOLDFAST_BACKUPS/],
+    [{ DYNO: 'web.1' }, /^(?!.*=dns).*=local, HOLDFAST_SECRET and HOLDFAST_BACKUPS/],
     [{ DYNO: 'web.1', HEROKU_DNS_FORMATION_NAME: 'web.shop' }, /dns:web\.shop:7400/],
     [{ ECS_CONTAINER_METADATA_URI: 'set' }, /^(?!.*=local).*Cloud Map/],
     [{ KUBERNETES_SERVICE_HOST: '127.0.0.1' }, /^(?!.*=local).*headless/],

@@ -106,3 +106,15 @@ test('[JOB-37] a last attempt runs beside no other repeat', () => {
     );
   }
 });
+
+test('[JOB-48] deploys that kill a draining process make no dead letter', () => {
+  const rig = new Rig();
+  const id = rig.add();
+  for (let session = 1; session <= 5; session++) {
+    const [claimed, , attempt] = rig.sync(session).runs[0]!;
+    assert.deepEqual([claimed, attempt], [id, 1]);
+    rig.sync(session, {}, { isLeaving: true });
+    lose(rig, session);
+  }
+  assert.deepEqual([rig.queue.dead, rig.queue.failed], [0, 0]);
+});

@@ -47,7 +47,7 @@ export async function deployRepeatedly({ variables, signs, size, deploy, graceMs
     await serving[0].call(`/export/${round}`);
     const hasBegun = () => containers.some(({ log }) => log.includes(`exports ${round}`));
     await until('the job begins', hasBegun, PATIENCE);
-    await sleep(1_000);
+    await sleep(2_000);
     const beganMs = performance.now();
     serving = await STRATEGIES[deploy](serving, start, stop);
     const kept = await load.check(serving);

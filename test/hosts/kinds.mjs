@@ -1,15 +1,11 @@
 /** The rows of docs/reference/hosts.md, with the defaults that each host documents. */
 import { randomBytes } from 'node:crypto';
 
-/** `/run/volume` and `/run/bucket` outlast the containers. */
-const VOLUME = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: '/run/volume' };
-const BUCKET = { HOLDFAST_DISCOVER: 'local', HOLDFAST_BACKUPS: '/run/bucket' };
 const SECRET = { HOLDFAST_SECRET: randomBytes(32).toString('hex') };
-export const REPLICAS = {
-  ...SECRET,
-  HOLDFAST_DISCOVER: 'dns:shop.internal:7400',
-  HOLDFAST_BACKUPS: '/run/bucket',
-};
+/** `/run/volume` and `/run/bucket` outlast the containers. */
+const BUCKET = { ...SECRET, HOLDFAST_DISCOVER: 'local', HOLDFAST_BACKUPS: '/run/bucket' };
+const VOLUME = { ...BUCKET, HOLDFAST_DATA: '/run/volume' };
+export const REPLICAS = { ...BUCKET, HOLDFAST_DISCOVER: 'dns:shop.internal:7400' };
 const CLIENTS = { ...SECRET, HOLDFAST_ENDPOINTS: 'shop.internal:7400' };
 
 const DOCKER = { graceMs: 10_000 };

@@ -1,10 +1,10 @@
 /** What the first start in a container says about the next deploy. */
 import assert from 'node:assert/strict';
 import { until } from '../../dist/test/support/until.js';
-import { KINDS } from './kinds.mjs';
+import { KINDS, REPLICAS } from './kinds.mjs';
 import { Container, PATIENCE } from './platform.mjs';
 
-const VOLUME = KINDS['Kamal, one'].variables;
+const VOLUME = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: '/run/volume' };
 const BUCKET = KINDS['Heroku, one'].variables;
 const RAILWAY = { ...VOLUME, RAILWAY_REPLICA_ID: '1' };
 const NOTHING = /^(?![^]*(hosts\.md|like a crash))/;
@@ -30,8 +30,10 @@ export async function checkWarnings() {
   assert.match(rejected.log, /local cannot work on Render without a disk/);
 
   const old = await new Container(BUCKET).ready();
-  const next = new Container(BUCKET);
+  await old.call('/run');
+  const next = new Container(REPLICAS);
   await until('the wait is named', () => next.log.includes('each waits for the other'), PATIENCE);
   await old.stop(30_000);
   await next.ready();
+  assert.equal(await next.call('/run'), 2);
 }

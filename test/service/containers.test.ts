@@ -97,6 +97,18 @@ describe('containers on one volume', { skip, concurrency: 2 }, () => {
   });
 });
 
+test('[SERVICE-11] a deploy that overlaps adds a secret', async () => {
+  await using volume = new Volume();
+  const old = volume.run([]);
+  await counts(old, 1);
+  const next = volume.run([], [PROGRAM], { HOLDFAST_SECRET: SECRET });
+  await counts(next, 2);
+  old.send('SIGTERM');
+  await old.ended;
+  await counts(next, 3);
+  await prints(volume.run([]), /with a secret, and this one has none/);
+});
+
 const needsRoot = { skip: process.getuid?.() !== 0 && 'needs root' };
 
 test('[SHARE-9] a process of another user names the owner of the data', needsRoot, async () => {

@@ -58,5 +58,6 @@ export function checkLocal(variables: Variables, place: LocalPlace): string | un
   if (!lacksVolume && local !== 'one-instance') return undefined;
   const rule = 'holds here only for one instance, which a deploy stops before it starts the next';
   const harm = hasBackups ? 'wait for this one, and never be ready' : SEPARATE;
-  return `HOLDFAST_DISCOVER=local ${rule}. A second instance would ${harm}. ${advice}`;
+  const move = 'Replicas get these data only from backups that were saved with their secret';
+  return `HOLDFAST_DISCOVER=local ${rule}. A second instance would ${harm}. ${move}. ${advice}`;
 }

@@ -40,7 +40,7 @@ export function asLocal(
     description: `shares the data in ${place} with the other processes of this machine`,
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
-    // In a reload that adds a secret, the holder without one is about to end.
+    // In a reload that changes the secret, the holder with the former one is about to end.
     passing: ['wrong-certificate'],
     async open(events) {
       const createFolder = (): void => {

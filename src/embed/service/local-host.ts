@@ -70,7 +70,9 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     obstacleTo: (holder) => obstacleTo(path, holder),
     dial(holder, listener) {
       const pin = new ClusterPin(holder.clusterId);
-      const open = endpointsOf(client, pin, HANDSHAKE_MS, socketTo(path, holder));
+      // A deploy that adds a secret stops the holder without one only once this process is ready.
+      const tls = service.hasSecret && holder.hasSecret === false ? undefined : client.tls;
+      const open = endpointsOf({ ...client, tls }, pin, HANDSHAKE_MS, socketTo(path, holder));
       return open(holder.address, listener);
     },
     async startNode(signal) {

@@ -202,12 +202,10 @@ class SharedStore implements OpenBackend {
     } else if (holder.name !== name) {
       const text = `${path} has the data of the service ${holder.name}: give each its own \`data\``;
       this.#fail(new HoldfastError('configuration-mismatch', text));
-    } else if (holder.hasSecret !== this.#host.hasSecret) {
-      const which = holder.hasSecret
-        ? 'a secret, and this one has none'
-        : 'no secret, unlike this one';
-      const remedy = 'give all the same HOLDFAST_SECRET';
-      events.closed(`process ${holder.pid} holds it with ${which}: ${remedy}`, 'wrong-certificate');
+    } else if (holder.hasSecret === true && this.#host.hasSecret !== true) {
+      const fact = `process ${holder.pid} holds it with a secret, and this one has none`;
+      const remedy = 'give all the same HOLDFAST_SECRET. To remove it, stop that process first';
+      events.closed(`${fact}: ${remedy}`, 'wrong-certificate');
     } else if (holder.clusterId !== (this.#clusterId ?? holder.clusterId)) {
       const text = `${path} was deleted or replaced while this process used it`;
       this.#fail(new HoldfastError('data-directory', `${text}: restart the process`));
