@@ -133,7 +133,7 @@ export class AutoBackups implements ReplicaBackups {
     const waits = (reason: WaitReason, cause: unknown): void => {
       const error = view().log === undefined ? unusableError(address, cause) : undefined;
       if (error !== undefined) throw error;
-      onWait(waitText(address, reason, this.#gate.watch.last, cause));
+      onWait(waitText(address, reason, this.#gate.watch, cause));
     };
     const outcome = await this.#gate.pass({ view, waits }, signal);
     const { decision, look } = outcome;

@@ -2,6 +2,7 @@
 import { HoldfastError, messageOf } from '../base/index.ts';
 import { SILENCE_MS, type Outsider, type WaitReason } from './gate.ts';
 import type { Look } from './standing.ts';
+import type { StorageWatch } from './storage-watch.ts';
 
 export const TWO_CLUSTERS = 'See "Two clusters" in docs/operators/how-to/backup.md';
 
@@ -9,7 +10,7 @@ export const TWO_CLUSTERS = 'See "Two clusters" in docs/operators/how-to/backup.
 export function waitText(
   address: string,
   reason: WaitReason,
-  look: Look | undefined,
+  watch: StorageWatch,
   failure: unknown,
 ): string {
   if (reason === 'storage') {
@@ -19,21 +20,19 @@ export function waitText(
     return `${address} has the backups of another cluster than the survivors'. ${TWO_CLUSTERS}`;
   }
   if (reason !== 'owner') return '';
-  const { host, members = [] } = look?.records[0] ?? {};
-  const remedy =
+  const { host, members = [] } = watch.last?.records[0] ?? {};
+  const fact =
+    `${address} belongs to a cluster on ${host}, whose leader this process does not find. It ` +
+    `goes on once that has stopped, or has been silent for ${SILENCE_MS.empty / 1_000} s, as ` +
+    'after a crash';
+  if (!watch.isOwnerAlive) return fact;
+  const rule =
     members.length === 0
-      ? 'give both the same volume as HOLDFAST_DATA, or run them as replicas'
-      : 'let them reach each other, with the same `discover` and secret';
+      ? 'Processes beside it need its HOLDFAST_DATA'
+      : 'Replicas beside it must reach it, with the same `discover` and secret';
   const deadlock =
-    '. If a deploy stops that instance only once this one is ready, each waits for the other: ' +
-    `stop that one now. For later deploys, ${remedy}. See docs/reference/hosts.md`;
-  // A living owner's record may get one mark between two heartbeats.
-  const mayLive = (look?.markCount ?? 0) <= 1;
-  return (
-    `${address} belongs to a cluster on ${host}, whose leader this process ` +
-    `does not find. It goes on once that has stopped, or has been silent for ` +
-    `${SILENCE_MS.empty / 1_000} s, as after a crash${mayLive ? deadlock : ''}`
-  );
+    'If a deploy stops it only once this one is ready, each waits for the other: then stop it now';
+  return `${fact}. That cluster still runs. ${rule}. ${deadlock}. See docs/reference/hosts.md`;
 }
 
 /** Returns the error of a start, if no wait would mend this failure of the storage. */

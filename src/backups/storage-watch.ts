@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
 import { KEEP_NEWEST, markPrefix, ownerName, type Catalog } from './catalog.ts';
 import { checkName, sleep, type BackupContext } from './context.ts';
-import { SAME_KEY_MS } from './heartbeat.ts';
+import { HEARTBEAT_MS, SAME_KEY_MS } from './heartbeat.ts';
 import { recordIn, type OwnerRecord } from './record.ts';
 import type { Look } from './standing.ts';
 
@@ -16,6 +16,8 @@ export class StorageWatch {
   /** The last look that has succeeded. */
   last: Look | undefined;
   readonly #context: BackupContext;
+  /** When a look has last shown a new heartbeat. */
+  #heartbeatAtMs = -Infinity;
   /** Defined while the storage is being proved, and once it is. */
   #proof: { readonly done: Promise<void>; readonly sharedUntilMs: number } | undefined;
   /** The last mark of the owner's present text, and since when it has been the last. */
@@ -48,9 +50,15 @@ export class StorageWatch {
     this.#seen = seen?.mark === mark ? seen : { mark, sinceMs: environment.now() };
     const watchedMs = Math.max(0, askedAtMs - this.#seen.sinceMs);
     const { last } = this;
+    const isSameEpoch = epoch !== undefined && last?.records[0]?.epoch === epoch;
+    if (isSameEpoch && last.markPrefix !== prefix) this.#heartbeatAtMs = askedAtMs;
     const wasMarked = last ? last.wasMarked && last.markPrefix === prefix : markCount > 0;
     this.last = { ...catalog, records, markPrefix: prefix, markCount, wasMarked, watchedMs };
     return this.last;
+  }
+
+  get isOwnerAlive(): boolean {
+    return this.#context.environment.now() - this.#heartbeatAtMs < 1.5 * HEARTBEAT_MS;
   }
 
   /** Begins the watch anew. An outage of the storage must not count as the owner's silence. */

@@ -15,16 +15,21 @@ export interface Launcher {
 }
 
 /**
- * Returns the processes from process 1 down to this one's parent, if this is the main program of a
+ * Returns the launchers from process 1 on, if this is the main program of a
  * container. A program that a person or a test starts in a container is none.
  */
 export function containerLaunchers(): readonly Launcher[] | undefined {
-  const launchers: Launcher[] = [];
-  for (let pid = process.pid; pid !== 1;) {
+  const ancestors: number[] = [];
+  for (let pid = process.pid; pid > 1; ancestors.unshift(pid)) {
     pid = Number(statusField(pid, 'PPid'));
+  }
+  const launchers: Launcher[] = [];
+  for (const pid of ancestors) {
     const launcher = launcherAt(pid);
     if (launcher === undefined) return undefined;
-    launchers.unshift(launcher);
+    launchers.push(launcher);
+    // Its script may use any wrapper, such as cross-env or tsx.
+    if (PACKAGE_MANAGER.test(launcher.name)) break;
   }
   return launchers;
 }
@@ -34,7 +39,8 @@ function launcherAt(pid: number): Launcher | undefined {
   const [program = '', ...args] = basename(words[0] ?? '') === 'node' ? words.slice(1) : words;
   const name = basename(program);
   if (INIT.test(program)) return { name, forwardsSignals: true };
-  if (PACKAGE_MANAGER.test(name)) return { name, forwardsSignals: false };
+  const runsTests = args.some((one) => one.startsWith('test'));
+  if (PACKAGE_MANAGER.test(name) && !runsTests) return { name, forwardsSignals: false };
   const isInteractive = args.every((one) => one.startsWith('-'));
   if (!SHELL.test(name) || isInteractive) return undefined;
   return { name, forwardsSignals: trapsSigterm(pid) };

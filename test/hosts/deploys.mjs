@@ -54,7 +54,7 @@ export async function deployRepeatedly({ variables, signs, size, deploy, graceMs
     assert.ok(kept > 0 || !keepsWrites, 'no write was acknowledged');
     const seconds = Math.round((performance.now() - beganMs) / 1_000);
     say(`deploy ${round} took ${seconds} s, and has kept ${kept} required writes`);
-    if (graceMs > 0) continue;
-    assert.match(serving.map(({ log }) => log).join(), /without a hand-over, so locks/);
+    const logs = serving.map(({ log }) => log).join();
+    if (graceMs === 0) assert.match(logs, /without a hand-over, so locks/);
   }
 }

@@ -75,7 +75,8 @@ function writeImage(folder) {
   const program = `export async function run(registry) {${body}return count;}`;
   mkdirSync(join(folder, 'node_modules'), { recursive: true });
   symlinkSync(ROOT, join(folder, 'node_modules/holdfast'));
-  writeFileSync(join(folder, 'package.json'), '{ "scripts": { "start": "node server.mjs" } }');
+  const scripts = { start: 'node server.mjs', wrapped: 'timeout 1h node --no-addons server.mjs' };
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
   writeFileSync(join(folder, 'readme.mjs'), program);
   writeFileSync(join(folder, 'server.mjs'), readFileSync(join(import.meta.dirname, 'server.mjs')));
 }

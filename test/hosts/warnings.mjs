@@ -13,6 +13,7 @@ const NOTHING = /^(?![^]*(hosts\.md|like a crash))/;
 const STARTS = [
   [VOLUME, undefined, NOTHING],
   [VOLUME, ['npm', 'start'], /starts with `npm`.*CMD \["node", "server.mjs"\]/],
+  [VOLUME, ['npm', 'run', 'wrapped'], /CMD \["node", "--no-addons", "server.mjs"\]/],
   [VOLUME, ['sh', '-c', 'node server.mjs; true'], /starts with `sh`/],
   [VOLUME, ['sh', '-c', 'node server.mjs & trap "kill $!; wait" TERM; wait'], NOTHING],
   [RAILWAY, undefined, /Set RAILWAY_DEPLOYMENT_DRAINING_SECONDS=30/],
@@ -30,6 +31,7 @@ export async function checkWarnings() {
   assert.match(rejected.log, /local cannot work on Render without a disk/);
 
   const old = await new Container(BUCKET).ready();
+  assert.doesNotMatch(old.log, /set HOLDFAST_/i);
   await old.call('/run');
   const next = new Container(REPLICAS);
   await until('the wait is named', () => next.log.includes('each waits for the other'), PATIENCE);

@@ -59,5 +59,5 @@ export function checkLocal(variables: Variables, place: LocalPlace): string | un
   const rule = 'holds here only for one instance, which a deploy stops before it starts the next';
   const harm = hasBackups ? 'wait for this one, and never be ready' : SEPARATE;
   const move = 'Replicas get these data only from backups that were saved with their secret';
-  return `HOLDFAST_DISCOVER=local ${rule}. A second instance would ${harm}. ${move}. ${advice}`;
+  return `HOLDFAST_DISCOVER=local ${rule}. A second instance would ${harm}. ${move}. ${HOSTS}`;
 }

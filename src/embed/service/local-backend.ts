@@ -44,7 +44,7 @@ export function asLocal(
     passing: ['wrong-certificate'],
     async open(events) {
       const createFolder = (): void => {
-        if (options.data === undefined) createInProject(path, log);
+        if (options.data === undefined) createInProject(path, options, log);
       };
       createFolder();
       const { openLocal, ServiceStore } = await nodeCode.load();
@@ -90,7 +90,7 @@ function setupOf(name: string, options: ServiceOptions) {
   return { ...options, path, create, id: ID, clusterName: name, listen, peers, settings };
 }
 
-function createInProject(path: string, log: NodeLogger): void {
+function createInProject(path: string, { backups }: ServiceOptions, log: NodeLogger): void {
   const [isNew, ignores] = [!existsSync(path), join(path, '..', '.gitignore')];
   try {
     makeDirectory(path);
@@ -99,7 +99,8 @@ function createInProject(path: string, log: NodeLogger): void {
     const text = `${dataDirectoryError(path, error).message}. HOLDFAST_DATA sets another directory`;
     throw new HoldfastError('data-directory', text, { cause: error });
   }
-  if (!isNew || (signOfProduction(process.env) === undefined && !isBuiltNitro())) return;
+  if (!isNew || backups !== undefined) return;
+  if (signOfProduction(process.env) === undefined && !isBuiltNitro()) return;
   const remedy = 'If a deploy replaces that folder, set HOLDFAST_DATA to one that stays';
   log.write('warn', `this service starts without data, in ${path}. ${remedy}`);
 }

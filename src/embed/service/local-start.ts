@@ -15,7 +15,8 @@ import { restoreForReplica } from '../restore.ts';
 /** A shorter downtime is a takeover, in which the cluster has not ceased to serve. */
 const TAKEOVER_MS = 500;
 const FIRST_WARNING_MS = 3_000;
-const NEXT_WARNING_MS = 30_000;
+/** By then a living owner has sent a heartbeat, and a deploy has not given up yet. */
+const NEXT_WARNING_MS = 15_000;
 
 interface LocalOptions extends StoreOwner {
   /** The data directory. */

@@ -28,5 +28,7 @@ export function warnOfShortStops({ settings, log }: Participant): void {
 /** Leaves out the program's arguments, which may have a secret. */
 function dockerCommand(): string {
   const [, script = 'server.js', ...args] = process.argv;
-  return `CMD ["node", ${JSON.stringify(relative('.', script))}${args.length > 0 ? ', ...' : ''}]`;
+  const words = ['node', ...process.execArgv, relative('.', script)];
+  const quoted = words.map((word) => JSON.stringify(word)).join(', ');
+  return `CMD [${quoted}${args.length > 0 ? ', ...' : ''}]`;
 }
