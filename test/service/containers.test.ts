@@ -97,12 +97,14 @@ describe('containers on one volume', { skip, concurrency: 2 }, () => {
   });
 });
 
-test('[SERVICE-11] a deploy that overlaps adds a secret', async () => {
+test('[SERVICE-11] a deploy that overlaps adds a secret and backups', async () => {
   await using volume = new Volume();
   const old = volume.run([]);
   await counts(old, 1);
-  const next = volume.run([], [PROGRAM], { HOLDFAST_SECRET: SECRET });
+  const added = { HOLDFAST_SECRET: SECRET, HOLDFAST_BACKUPS: join(volume.path, 'backups') };
+  const next = volume.run([], [PROGRAM], added);
   await counts(next, 2);
+  await prints(next, /only some processes of this service have `backups`/);
   old.send('SIGTERM');
   await old.ended;
   await counts(next, 3);

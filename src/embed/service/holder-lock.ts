@@ -19,6 +19,7 @@ import { serveSocket } from './holder-socket.ts';
 import type { StoreLock } from './shared-store.ts';
 
 type Downtime = NonNullable<ServerHooks['downtime']>;
+type Service = Pick<Holder, 'name' | 'hasSecret' | 'hasBackups'>;
 type Stop = Pick<Downtime, 'sessions'> & { readonly date: number; readonly wasKilled?: boolean };
 
 /** A holder touches its lock four times a second, so one that was killed has ended by then. */
@@ -28,10 +29,10 @@ export class HolderLock {
   /** Returns the time that each session had left when this process's node stopped. */
   sessionsLeft: (() => Downtime['sessions']) | undefined;
   readonly #data: string;
-  readonly #service: Pick<Holder, 'name' | 'hasSecret'>;
+  readonly #service: Service;
   readonly #listen: string;
 
-  constructor(data: string, service: Pick<Holder, 'name' | 'hasSecret'>, listen: string) {
+  constructor(data: string, service: Service, listen: string) {
     this.#data = data;
     this.#service = service;
     this.#listen = listen;

@@ -25,6 +25,9 @@ import { openSharedStore, type SharedStoreHost, type StoreNode } from './shared-
 
 const EXPIRY = { polls: 400, pollMs: 5 };
 const HANDSHAKE_MS = 8_000;
+const MIXED_BACKUPS =
+  'only some processes of this service have `backups`, and none are saved while another holds ' +
+  'the store. Unless a deploy is changing it, give all the same HOLDFAST_BACKUPS';
 
 interface Local {
   readonly path: string;
@@ -47,7 +50,8 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const { path, setup, stores, resolved, client, log } = local;
   const environment = systemEnvironment(log, true);
   const service = { name: setup.clusterName, hasSecret: setup.secret !== undefined };
-  const lock = new HolderLock(path, service, setup.listen);
+  const hasBackups = setup.backups !== undefined;
+  const lock = new HolderLock(path, { ...service, hasBackups }, setup.listen);
   // A script may use a running holder, although it could not open the store itself.
   if (events.isServer === true) await stores.check(lock.servedUntil());
   const backups = await openBackups(setup, resolved, environment, setup.data === undefined);
@@ -99,7 +103,10 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const opened = await (backups
     ? openWithBackups(host, events, backups)
     : openSharedStore(host, events));
-  if (events.isServer === true && running === undefined) stores.reportPendingMove();
+  if (events.isServer === true && running === undefined) {
+    stores.reportPendingMove();
+    if (readHolder(path)?.hasBackups === !hasBackups) log.write('warn', MIXED_BACKUPS);
+  }
   return opened;
 }
 

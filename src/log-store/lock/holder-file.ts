@@ -14,6 +14,8 @@ export interface Holder {
   readonly clusterId: string;
   readonly address: string;
   readonly hasSecret?: boolean;
+  /** Release 0.6.0 does not write it. */
+  readonly hasBackups?: boolean;
   readonly pid: number;
   readonly host: string;
   /** The holder's `NETWORK`. Release 0.6.0 writes none. */
