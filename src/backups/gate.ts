@@ -120,7 +120,8 @@ function yieldOf(look: Look, own: Candidate, log: Log): Yield {
   const isReverted = look.records.some((one) => one.start === 'revert' && one.epoch > epoch);
   const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
   // A leader's data are a whole service's, which may still run on another directory.
-  const discards = own.mayRecover || isGivenUp || (!saves && !leads(own));
+  const mayRunElsewhere = leads(own) && !hasEnded(look);
+  const discards = own.mayRecover || isGivenUp || (!saves && !mayRunElsewhere);
   return { type: 'yield', successor, saves, discards, isReverted };
 }
 

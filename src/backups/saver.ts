@@ -82,7 +82,9 @@ export class Saver {
       if (isSaved) report('save', undefined);
       if (isSaved || epoch === undefined || !this.#isDue(epoch, isUrgent)) continue;
       const begunAtMs = environment.now();
-      const isDone = await attempt('save', signal, () => this.save(epoch, false, signal));
+      // A kill may come before the final backup, or the next leader's first one.
+      const untilGivenUp = isUrgent ? this.#context.closed : signal;
+      const isDone = await attempt('save', signal, () => this.save(epoch, false, untilGivenUp));
       this.#attempt = { begunAtMs, tookMs: environment.now() - begunAtMs, wasUrgent: isUrgent };
       if (isDone) this.#thinsAtMs = -Infinity;
     }

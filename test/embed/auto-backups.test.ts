@@ -118,7 +118,7 @@ describe('owners and storages', { concurrency: 3 }, () => {
     await assert.rejects(fixed({ backups: 'gs://bucket' }), /backups must be a directory/);
   });
 
-  test('[AUTO-6] a service on one machine moves to an empty directory', async (t) => {
+  test('[AUTO-6] a service on one machine moves to an empty directory, and back', async (t) => {
     const { common, root, logs } = site(t);
     for (const [i, directory] of ['one', 'one', 'two'].entries()) {
       const options = { ...common, discover: 'local', data: join(root, directory) };
@@ -132,7 +132,8 @@ describe('owners and storages', { concurrency: 3 }, () => {
       discover: 'local',
       data: join(root, 'one'),
     });
-    for (const _ of [1, 2]) await assert.rejects(old.start(), /is out of date/);
+    assert.equal((await old.jobs.list()).length, 3);
+    await logs(/is out of date.* The store is emptied/);
   });
 });
 

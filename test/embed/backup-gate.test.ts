@@ -57,6 +57,7 @@ const ROWS: [string, Look | 'failed', Partial<Candidate>, string][] = [
   ],
   ['a laptop', storage([{ ...A, rank: 2 }], []), {}, 'fail development'],
   ['a replaced leader', SUCCEEDED, as('serving'), 'yield saves discards'],
+  ['one machine beside its successor', SUCCEEDED, disk({ node: 'sealed', log: log(10) }), 'yield'],
   ['a replaced disk', SUCCEEDED, disk(), 'yield saves'],
   ['a disk that its successor has whole', SUCCEEDED, disk({ log: log(10) }), 'yield discards'],
   [

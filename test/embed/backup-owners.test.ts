@@ -235,7 +235,7 @@ cases.set('[AUTO-20] revert lets the release before a new machine start again', 
 });
 
 cases.set('[AUTO-17] a slow storage still keeps an old disk from serving', async (t) => {
-  const { count, storage, lines } = services(t, 'slow');
+  const { service, count, storage, lines } = services(t, 'slow');
   await count('a');
   await count('b');
   assert.match(lines.join('\n'), /It is final: it has all writes, unless the former disks/);
@@ -243,7 +243,33 @@ cases.set('[AUTO-17] a slow storage still keeps an old disk from serving', async
     const call: Function = storage[method].bind(storage);
     storage[method] = (...given: unknown[]) => sleep(900).then(() => call(...given));
   }
-  await assert.rejects(count('a', { backups: storage }), /is out of date/);
+  await using node = service('a', { backups: storage });
+  await node.start();
+  assert.equal(await node.registry.increment('count'), 3);
+});
+
+cases.set('[AUTO-21] the end of a drain does not abort the upload that runs', async (t) => {
+  const { service, storage, saved } = services(t, 'uploading');
+  const node = service('a', { backups: storage, backupInterval: '1h' });
+  const queue = node.jobs.queue('slow');
+  let finish: ((result: unknown) => void) | undefined;
+  queue.work(() => new Promise((resolve) => (finish = resolve)));
+  await node.start();
+  await queue.add('');
+  await until('the job, and a backup', async () => finish && (await saved()).length > 0);
+  await node.registry.put('before', '');
+  const uploads: AbortSignal[] = [];
+  const write = storage.write.bind(storage);
+  let wasAborted: boolean | undefined;
+  storage.write = (name, chunks, signal) => {
+    if (name.includes('final')) wasAborted ??= uploads[0]!.aborted;
+    if (!/\d\.hfb/.test(name)) return write(name, chunks, signal);
+    uploads.push(signal!);
+    finish!(undefined);
+    return new Promise(() => undefined);
+  };
+  await node.stop();
+  assert.equal(wasAborted, false);
 });
 
 cases.set("[AUTO-4] [AUTO-16] a disk serves beside an unrelated cluster's backups", async (t) => {

@@ -1,7 +1,7 @@
 /** Processes with network and pid namespaces of their own, which share a data directory. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { holderFolder, holderSocket } from '../../src/log-store/lock/holder-file.ts';
@@ -38,13 +38,19 @@ const skip = !hasContainers && 'needs namespaces, and the command ip';
 describe('containers on one volume', { skip, concurrency: 2 }, () => {
   test('[SHARE-8] deploys overlap, with a long path, a secret and backups', async () => {
     await using volume = new Volume('long'.repeat(40), SECRET);
-    const variables = { NODE_ENV: 'production', HOLDFAST_BACKUPS: join(volume.path, 'backups') };
+    const variables = {
+      NODE_ENV: 'production',
+      HOLDFAST_HTTP: '127.0.0.1:9400',
+      HOLDFAST_BACKUPS: join(volume.path, 'backups'),
+    };
     let old = volume.run(CONTAINER, [PROGRAM], variables);
     let count = 1;
     await counts(old, count);
     for (const end of ['SIGTERM', 'exit']) {
       const next = volume.run(CONTAINER, [PROGRAM], variables);
       await counts(next, ++count);
+      next.send('probe');
+      await prints(next, /probe 200/);
       old.send(end);
       assert.equal(await old.ended, 0, old.output);
       await counts(next, ++count);
@@ -119,4 +125,6 @@ test('[SHARE-9] a process of another user names the owner of the data', needsRoo
   await counts(volume.run([]), 1);
   const other = volume.run([], [PROGRAM], { BECOMES: '65534' });
   await prints(other, /belongs to user 0: run all processes of the service as one user/);
+  chownSync(holderFolder(volume.data), 65_534, 65_534);
+  await prints(volume.run([]), /belongs to user 65534, who could not read the files of root/);
 });

@@ -44,7 +44,8 @@ describe('a restart in development', { concurrency: 2 }, () => {
   for (const [name, args] of Object.entries(WATCHERS)) {
     test(`[SERVICE-40] by ${name} returns the running job`, async () => {
       await using project = new Project();
-      project.write('server.mjs', serverOf(1));
+      const exits = "process.on('SIGTERM', () => setImmediate(() => process.exit(0)));";
+      project.write('server.mjs', serverOf(1, exits));
       const watcher = project.start([...args, 'server.mjs']);
       try {
         await prints(watcher, /version 1 runs/);

@@ -56,13 +56,10 @@ export class HolderLock {
       if (error.code !== 'data-in-use') throw error;
     });
     if (lock === undefined) return undefined;
-    const [own, owner] = [this.#file('lock'), folder].map(
-      (path) => statSync(path, { throwIfNoEntry: false })?.uid,
-    );
-    if (own === 0 && owner) {
+    const error = this.#errorOfRoot('lock');
+    if (error !== undefined) {
       await lock.release();
-      const harm = `${data} belongs to user ${owner}, who could not read the files of root`;
-      throw new HoldfastError('data-directory', `${harm}: run this process as that user`);
+      throw error;
     }
     // A holder that was killed has left its lock's file. One in another container may also have
     // stopped while this process tried the lock, and has then recorded its stop.
@@ -73,6 +70,24 @@ export class HolderLock {
         : { date: heartbeatAt + HEARTBEAT_MARGIN_MS, sessions: [], wasKilled: true },
     );
     return this.#held(lock);
+  }
+
+  /** @throws HoldfastError `data-directory` for root, which could not take over */
+  checkUser(): void {
+    if (process.getuid?.() !== 0 || !ownerOf(holderFolder(this.#data))) return;
+    // Some file systems give all files to one user.
+    writeFileSync(this.#file('user'), '');
+    const error = this.#errorOfRoot('user');
+    rmSync(this.#file('user'), { force: true });
+    if (error !== undefined) throw error;
+  }
+
+  /** @param name a file that this process has created */
+  #errorOfRoot(name: string): HoldfastError | undefined {
+    const owner = ownerOf(holderFolder(this.#data));
+    if (!owner || ownerOf(this.#file(name)) !== 0) return undefined;
+    const harm = `${this.#data} belongs to user ${owner}, who could not read the files of root`;
+    return new HoldfastError('data-directory', `${harm}: run this process as that user`);
   }
 
   #held(lock: DirectoryLock): StoreLock {
@@ -154,6 +169,10 @@ export class HolderLock {
   #file(name: string): string {
     return join(holderFolder(this.#data), name);
   }
+}
+
+function ownerOf(path: string): number | undefined {
+  return statSync(path, { throwIfNoEntry: false })?.uid;
 }
 
 /** The images of two containers often have different users. */

@@ -11,6 +11,9 @@ import type { StatusReport } from '../../protocol/index.ts';
 import { emptyRegistry, replayingInto } from '../../server/index.ts';
 import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { ServiceStore } from '../../stores/service-store.ts';
+import { onAbort } from '../../system/index.ts';
+import { httpBinding } from '../http-options.ts';
+import { onDemand } from '../on-demand.ts';
 import { openBackups } from '../open-backups.ts';
 import { signOfProduction } from '../production.ts';
 import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
@@ -53,9 +56,13 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   const hasBackups = setup.backups !== undefined;
   const lock = new HolderLock(path, { ...service, hasBackups }, setup.listen);
   // A script may use a running holder, although it could not open the store itself.
-  if (events.isServer === true) await stores.check(lock.servedUntil());
+  if (events.isServer === true) {
+    lock.checkUser();
+    await stores.check(lock.servedUntil());
+  }
   const backups = await openBackups(setup, resolved, environment, setup.data === undefined);
   let running: StoreNode | undefined;
+  const probes = new AbortController();
   const start = startOf(local, backups, environment, () => void running?.stop());
   const offlineRenewals = () => notedRenewals(path);
   const host: SharedStoreHost = {
@@ -87,6 +94,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
       if (lock.followsKill && localStage === 'production') log.write('warn', NO_HAND_OVER);
       lock.endDowntime();
       const hooks = { downtime, offlineRenewals, environment, localStage } as const;
+      probes.abort();
       const { node, server } = await startWithParts(
         { ...setup, store, signal, isBackground: true },
         { backups, log, hooks },
@@ -106,8 +114,19 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
   if (events.isServer === true && running === undefined) {
     stores.reportPendingMove();
     if (readHolder(path)?.hasBackups === !hasBackups) log.write('warn', MIXED_BACKUPS);
+    onAbort(events.signal, () => probes.abort());
+    await serveProbes(local, probes.signal);
   }
   return opened;
+}
+
+/** Only a node opens the port of `http`, but each container has its own health check. */
+async function serveProbes({ path, setup }: Local, signal: AbortSignal): Promise<void> {
+  const binding = httpBinding(setup.http, setup.listen);
+  const holder = readHolder(path);
+  if (binding.type !== 'own' || !holder || socketTo(path, holder) === undefined) return;
+  const http = await onDemand.http();
+  if (!signal.aborted) onAbort(signal, http.serveProbes(binding.listen));
 }
 
 function startOf(

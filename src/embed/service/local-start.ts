@@ -57,7 +57,7 @@ export class LocalStart {
     try {
       const content = await this.#check(idle, downtimeMs, signal);
       await idle.release();
-      if (content !== 'data') await this.#begin(store, mayCreate || content === 'reverted', signal);
+      if (content !== 'data') await this.#begin(store, mayCreate || content === 'emptied', signal);
       backups?.admit(true);
     } catch (error) {
       await idle.release();
@@ -73,7 +73,7 @@ export class LocalStart {
     idle: IdleStore,
     downtimeMs: number,
     signal: AbortSignal,
-  ): Promise<'data' | 'nothing' | 'reverted'> {
+  ): Promise<'data' | 'nothing' | 'emptied'> {
     // That error is about a store that a person has restored, which the node takes.
     const stored = await readStoredMember(idle, this.#environment).catch((error: HoldfastError) => {
       if (error.code !== 'configuration-mismatch') throw error;
@@ -85,7 +85,7 @@ export class LocalStart {
     if (verdict?.type !== 'yield') return 'data';
     await idle.edit(verdict, this.#options);
     await idle.empty();
-    return 'reverted';
+    return 'emptied';
   }
 
   async #begin(store: LogStore, mayCreate: boolean, signal: AbortSignal): Promise<void> {

@@ -151,7 +151,10 @@ function restart(exitCode: number): void {
   process.on('uncaughtException', (error) => {
     if (!isCutOff(error)) printToStderr(inspect(error));
   });
-  void stopForRestart([...participants]).then(() => exit(exitCode));
+  // Many programs exit once their server has closed, which is before the jobs have returned.
+  const exitNow = process.exit.bind(process);
+  Object.assign(process, { exit: () => undefined });
+  void stopForRestart([...participants]).then(() => exitNow(exitCode));
 }
 
 function countSignal(signal: NodeJS.Signals): void {

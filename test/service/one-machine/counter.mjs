@@ -11,6 +11,10 @@ if (process.env.BECOMES) {
 const node = Holdfast.service('shop', { registry: { requestTimeout: '1m' } });
 const COMMANDS = {
   count: async () => console.log(`count ${await node.registry.increment('count')}`),
+  async probe() {
+    const { status } = await fetch(`http://${process.env.HOLDFAST_HTTP}/readyz`);
+    console.log(`probe ${status}`);
+  },
   SIGTERM: () => process.kill(process.pid, 'SIGTERM'),
   exit: () => process.exit(),
 };
