@@ -264,7 +264,7 @@ cases.set('[AUTO-21] the end of a drain does not abort the upload that runs', as
   storage.write = (name, chunks, signal) => {
     if (name.includes('final')) wasAborted ??= uploads[0]!.aborted;
     if (!/\d\.hfb/.test(name)) return write(name, chunks, signal);
-    uploads.push(signal!);
+    uploads.push(signal);
     finish!(undefined);
     return new Promise(() => undefined);
   };

@@ -113,7 +113,7 @@ export class Container {
     for (const input of [this.#child.stdout, this.#child.stderr])
       createInterface({ input }).on('line', (line) => this.#logged(line));
     this.ended = new Promise((resolve) => this.#child.once('close', resolve));
-    void this.ended.then((code) => {
+    this.#child.once('close', (code) => {
       this.phase = 'ended';
       execSync(`ip link set v${host} down`);
       say(`${this.name} has ended with ${code}`);

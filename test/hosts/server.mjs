@@ -10,7 +10,7 @@ const node = Holdfast.service('shop');
 const { registry } = node;
 const exports = node.jobs.queue('exports');
 exports.work(async (name, { signal }) => {
-  console.log(`exports ${name}`);
+  console.log('exports', name);
   await sleep(JOB_MS, undefined, { signal });
 });
 await node.start();
