@@ -53,8 +53,10 @@ test('[JOB-41] metrics appear with the first job, and hide names from guests', a
     'holdfast_job_oldest_due_seconds{queue="mails"} 0',
   ])
     assert.ok(lines.includes(line), line);
+  assert.match(await scrape(), /^holdfast_process_job_failures_total\{queue="mails"\} [1-9]/m);
   await closeAccess(node);
   assert.doesNotMatch(await scrape(), /mails|bills/);
+  assert.match(await scrape(), /^holdfast_process_job_failures_total\{queue=""\} [1-9]/m);
   assert.match(await scrape(), /^holdfast_jobs\{queue="",state="waiting"\} 2$/m);
 });
 

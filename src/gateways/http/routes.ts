@@ -1,5 +1,6 @@
 /** All routes, each with its required permission and its handler. */
 import { formatMetrics, METRICS_CONTENT_TYPE } from '../../metrics/index.ts';
+import { forGuests } from './guest-metrics.ts';
 import { health, livez, readyz } from './health.ts';
 import { livePage, type PageFile } from './live-page.ts';
 import { HttpError, text, type Reply } from './reply.ts';
@@ -46,7 +47,11 @@ const SHOWN: Readonly<Record<Shown, Routes>> = {
 
 function metrics({ node }: Call): Reply {
   if (node === undefined) return text(503, 'this node has no metrics yet: it is starting');
-  return { status: 200, type: METRICS_CONTENT_TYPE, body: formatMetrics(node.metrics()) };
+  return {
+    status: 200,
+    type: METRICS_CONTENT_TYPE,
+    body: formatMetrics(forGuests(node.metrics())),
+  };
 }
 
 let file: PageFile | undefined;
