@@ -19,8 +19,9 @@ const pem = (name: string) => readFileSync(new URL(`${name}.pem`, FIXTURES), 'ut
 const tlsOf = (name: string) => ({ ca: pem('ca'), cert: pem(name), key: pem(name) });
 const alone = { id: 'a', listen: '127.0.0.1:0' };
 
-async function start(t: TestContext, options: object): Promise<HoldfastNode> {
-  const node = await Holdfast.start({ thread: nodeWorker(options), log() {} });
+async function start(t: TestContext, options: object, lines: string[] = []): Promise<HoldfastNode> {
+  const thread = nodeWorker(options);
+  const node = await Holdfast.start({ thread, log: (_level, line) => lines.push(line) });
   t.after(() => node.stop({ handOver: 0 }));
   return node;
 }
@@ -60,18 +61,10 @@ cases.set('[REPLICA-34] the registry keeps all rights when access is closed', as
 cases.set('[JOB-19] a replica with an ephemeral disk warns that jobs may be lost', async (t) => {
   const path = mkdtempSync(join(tmpdir(), 'holdfast-thread-'));
   const discover = await freeAddresses(1);
-  const node = await start(t, {
-    discover,
-    listen: discover[0],
-    create: true,
-    ephemeral: true,
-    path,
-  });
-  t.after(() => rmSync(path, { recursive: true }));
+  const options = { discover, listen: discover[0], create: true, ephemeral: true, path };
   const warnings: string[] = [];
-  const listener = ({ message }: Error): void => void warnings.push(message);
-  process.on('warning', listener);
-  t.after(() => process.off('warning', listener));
+  const node = await start(t, options, warnings);
+  t.after(() => rmSync(path, { recursive: true }));
   await node.jobs.queue('mails').add(1);
   await until('a warning', () => warnings.some((text) => text.includes('jobs of mails')));
 });
