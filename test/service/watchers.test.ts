@@ -15,7 +15,8 @@ const WATCHERS = {
 
 /**
  * Its job ignores the signal, and one lost run makes it a dead letter. It starts only once its
- * predecessor has released a lock. No wait ends in time.
+ * predecessor has freed two locks, one of a function that ignores its signal. No wait ends in
+ * time.
  */
 function serverOf(version: number, more = ''): string {
   return `import { Holdfast } from '${import.meta.resolve('holdfast')}';
@@ -36,6 +37,7 @@ function serverOf(version: number, more = ''): string {
       locked();
       return new Promise((aborted) => signal.addEventListener('abort', aborted));
     }).catch(() => {}));
+    await new Promise((locked) => node.registry.withLock('deaf', () => (locked(), never)));
     await node.start();
     if (${version} === 1) await reports.add({});`;
 }

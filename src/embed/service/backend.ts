@@ -38,6 +38,8 @@ export interface Backend {
   readonly mode: NonNullable<ServiceStatus['mode']>;
   /** For the log: what the process is, and where the data are. */
   readonly description: string;
+  /** The data directory, if the processes of this machine share one. */
+  readonly shared?: string;
   /** Whether the data are gone once all processes have ended. */
   readonly isEphemeral: boolean;
   readonly hasBackups?: boolean;

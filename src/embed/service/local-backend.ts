@@ -38,6 +38,7 @@ export function asLocal(
   return {
     mode: 'local',
     description: `shares the data in ${place} with the other processes of this machine`,
+    shared: path,
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     // In a reload that changes the secret, the holder with the former one is about to end.

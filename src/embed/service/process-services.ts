@@ -15,6 +15,7 @@ import type { HoldfastService, ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
 import { backendOf } from './backends.ts';
 import { backgroundEnvironment, keeperOf } from './lifetime.ts';
+import { closeEndedSessions, noteEndedSessions } from './ended-sessions.ts';
 import { Reloads, type Script } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
 import { locationLog } from './store-option.ts';
@@ -107,14 +108,16 @@ function processHost(
       if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
       return backend;
     },
-    async supervise({ stop, mode }, start) {
+    async supervise(backend, start) {
+      const { stop, shared } = backend;
       if (shutdown === undefined) return await start();
-      const returnJobs = restartOf(service(), mode);
+      const returnWork = restartOf(service(), backend);
       started = await startWithShutdown(
-        new Participant({ ...shutdown, besideListeners, isScript, returnJobs }, stop, log),
+        new Participant({ ...shutdown, besideListeners, isScript, returnWork }, stop, log),
         start,
       );
       for (const added of drains.splice(0)) addDrain(started, ...added);
+      if (shared !== undefined) closeEndedSessions(shared, service().registry);
       return started;
     },
     addDrain(...added) {
@@ -124,11 +127,16 @@ function processHost(
   };
 }
 
-/** Returns `ShutdownSettings.returnJobs`. A replica has data to hand over, in development too. */
-function restartOf({ jobs, options }: Service, mode: Backend['mode']): (() => void) | undefined {
+/** Returns `ShutdownSettings.returnWork`. A replica has data to hand over, in development too. */
+function restartOf(service: Service, { mode, shared }: Backend): (() => void) | undefined {
+  const { jobs, options, registry } = service;
   const hasOwnSignals = Object(options.shutdown).signals !== undefined;
   if (mode === 'replica' || hasOwnSignals || signOfProduction(process.env)) return undefined;
-  return () => jobs.worker.returnRuns(RESTART_MS.drain, RESTART_MS.exit);
+  return () => {
+    jobs.worker.returnRuns(RESTART_MS.drain, RESTART_MS.exit);
+    if (shared === undefined) return;
+    process.once('exit', () => noteEndedSessions(shared, registry.functions.sessions));
+  };
 }
 
 /** Checks after a while, or when a process without other work is about to end. */

@@ -33,8 +33,8 @@ export interface ShutdownSettings {
   /** Whether a signal interrupts the program's work, so that the exit code must show it. */
   readonly isScript?: () => boolean;
   readonly signals: readonly NodeJS.Signals[];
-  /** Set if a watcher's restart may skip the drains. It returns running jobs to their queues. */
-  readonly returnJobs?: (() => void) | undefined;
+  /** Set if a watcher's restart may skip the drains. It passes running jobs and locks on. */
+  readonly returnWork?: (() => void) | undefined;
 }
 
 const NAMES = optionNames<ShutdownOptions>({ drain: true, drainTimeout: true, signals: true });

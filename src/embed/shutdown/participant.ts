@@ -90,7 +90,7 @@ export class Participant {
   /** Replaces `drain` at a watcher's restart. Jobs and the functions of locks get no time. */
   async drainForRestart(): Promise<void> {
     this.#abortStart.abort();
-    this.settings.returnJobs?.();
+    this.settings.returnWork?.();
     const stopper = this.#node?.stopper;
     stopper?.prepare(stopper.planAtSignal(0));
     await this.#drains?.run();

@@ -137,7 +137,7 @@ function requested(request: Request): void {
 /** On Windows, watchers kill without a signal. */
 function mayRestart(): boolean {
   if (process.platform === 'win32' || participants.size === 0) return false;
-  return [...participants].every(({ settings }) => settings.returnJobs);
+  return [...participants].every(({ settings }) => settings.returnWork);
 }
 
 /** nodemon sends its signal twice. A program that listens to it may mean something else by it. */
