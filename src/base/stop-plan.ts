@@ -12,6 +12,8 @@ export const DEFAULT_STOP_TIMEOUT_MS = 10_000;
 
 /** The longest time of each short step. */
 export const STOP_STEP_MS = {
+  /** A function of the user that has begun late in the drain ends. Then its signal aborts. */
+  lateFunction: 4_000,
   /** A function of the user ends after its signal has aborted. Then it is abandoned. */
   abortedFunction: 2_000,
   /** The node records which effects were cut off. */
@@ -109,6 +111,11 @@ export function abortedEffectsMs(plan: StopPlan, settings: StopSettings): number
       ? plan.snapshotMs - STOP_STEP_MS.recordEffects
       : plan.handOverMs - ROLE_CHANGE_MS;
   return Math.max(0, Math.min(limitMs - plan.effectsMs, STOP_STEP_MS.abortedFunction));
+}
+
+/** Returns until when the functions that have begun late in the drain may run. */
+export function lateFunctionsMs({ exitMs }: StopPlan): number {
+  return exitMs - STOP_STEP_MS.abortedFunction - STOP_STEP_MS.closeSession - CLOSING_MS;
 }
 
 /**

@@ -1,5 +1,11 @@
 /** The order of a stop. Each kind of node supplies its steps, and `stopPlan` their deadlines. */
-import { abortedEffectsMs, planAfter, SharedCall, stopPlan } from '../base/index.ts';
+import {
+  abortedEffectsMs,
+  lateFunctionsMs,
+  planAfter,
+  SharedCall,
+  stopPlan,
+} from '../base/index.ts';
 import type { StopPlan, StopSettings } from '../base/index.ts';
 import type { RegistryClient } from '../client/registry-client.ts';
 import type { Leaderships } from './leaderships.ts';
@@ -62,9 +68,9 @@ export class NodeStop {
     if (program !== undefined && plan.handOverMs > 0) void this.#beginHandOver(program);
   }
 
-  /** Stops the calls of `Election.lead`, and makes `stop` wait up to `forMs` for any function. */
+  /** After `prepare`: stops the calls of `Election.lead`, and gives any function `forMs`. */
   drainFunctions(forMs: number): void {
-    this.#steps.program?.client()?.functions.drain(forMs);
+    this.#steps.program?.client()?.functions.drain(forMs, lateFunctionsMs(this.#left));
   }
 
   /** @param handOverMs replaces a replica's option `handOver`, and bounds the drain of jobs */

@@ -9,7 +9,7 @@ import { VirtualService } from './support/virtual-service.ts';
 
 type Call = { readonly signal: AbortSignal };
 type Body = (call: Call) => Promise<void>;
-type OnError = (error: unknown) => void;
+type OnError = (error: unknown) => unknown;
 
 /** Each has Holdfast call `body`. */
 const KINDS = {
@@ -263,4 +263,97 @@ test('[SHUTDOWN-30] a shutdown waits for a handler that has lost its job', async
   assert.equal(service.jobs.worker.isRunning, false);
   await time.until(rig.shutDown());
   assert.equal(Math.round((time.now() - sinceMs) / 1000), 15);
+});
+
+/** Returns a started service, and `pay`, which counts the payments that begin and are cut off. */
+async function shop() {
+  const rig = new VirtualService();
+  await rig.time.until(rig.service.start());
+  const counts = { begun: 0, done: 0 };
+  const { registry } = rig.service;
+  const pay = (name: string) =>
+    registry.withLock(name, async ({ signal }) => {
+      counts.begun++;
+      await rig.sleep(1_300);
+      if (!signal.aborted) counts.done++;
+    });
+  const shutDown = async () => {
+    await rig.time.advance(100);
+    const sinceMs = rig.time.now();
+    await rig.time.until(rig.shutDown());
+    return Math.round((rig.time.now() - sinceMs) / 1000);
+  };
+  return { rig, registry, counts, pay, shutDown };
+}
+
+test('[SHUTDOWN-32] no function of an endless stream is cut off', async () => {
+  for (const hasJob of [false, true]) {
+    const { rig, counts, pay, shutDown } = await shop();
+    const longJob = () => rig.sleep(14_000);
+    if (hasJob) await rig.time.until(KINDS.job(rig.service, longJob, () => undefined));
+    const streams = ['a', 'a', 'b', 'c'].map(async (name, i) => {
+      await rig.sleep(i * 400);
+      for (;;) await pay(name);
+    });
+    const ends = streams.map((stream) => assert.rejects(stream, { code: 'closed' }));
+    assert.ok((await shutDown()) < (hasJob ? 18 : 10));
+    await rig.time.until(Promise.all(ends));
+    assert.ok(counts.begun > 10);
+    assert.deepEqual([counts.done, rig.warnings], [counts.begun, []]);
+  }
+});
+
+test('[SHUTDOWN-32] queued callers get their turns while there is time', async () => {
+  const { counts, pay, shutDown } = await shop();
+  const calls = Array.from({ length: 7 }, () => pay('a').catch(({ code }) => code));
+  await shutDown();
+  assert.deepEqual((await Promise.all(calls)).filter(Boolean), ['closed', 'closed']);
+  assert.deepEqual(counts, { begun: 5, done: 5 });
+});
+
+test('[SHUTDOWN-32] a running function may take another lock at any time', async () => {
+  const { rig, registry, counts, pay, shutDown } = await shop();
+  const outer = registry.withLock('a', () => rig.sleep(9_500).then(() => pay('b')));
+  assert.equal(await shutDown(), 11);
+  await outer;
+  assert.equal(counts.done, 1);
+});
+
+test('[SHUTDOWN-32] a standby does not delay a shutdown', async () => {
+  const { rig, pay, shutDown } = await shop();
+  await rig.time.until(rig.other.registry.acquire('a'));
+  const standby = assert.rejects(pay('a'), { code: 'closed' });
+  await rig.time.advance(11_000);
+  assert.equal(await shutDown(), 0);
+  await standby;
+});
+
+test('[SHUTDOWN-32] a shutdown waits for the promise of onError', async () => {
+  for (const kind of ['job', 'lead', 'effect'] as const) {
+    const { rig, shutDown } = await shop();
+    void KINDS[kind](
+      rig.service,
+      () => BEHAVIOURS.throws(rig),
+      () => rig.sleep(2_000),
+    );
+    assert.equal(await shutDown(), 9, kind);
+  }
+});
+
+test('[LOCK-300] the log names a function that keeps `lead` from campaigning', async () => {
+  for (const [behaviour, lines] of [
+    ['ignores', 1],
+    ['returns', 0],
+  ] as const) {
+    const { rig } = await shop();
+    void KINDS.lead(
+      rig.service,
+      () => BEHAVIOURS[behaviour](rig),
+      () => undefined,
+    );
+    await rig.time.advance(100);
+    await rig.time.until(TROUBLES['lost session'](rig));
+    await rig.time.advance(30_000);
+    assert.equal(rig.warnings.filter(({ line }) => /not campaign/.test(line)).length, lines);
+  }
 });

@@ -1,10 +1,13 @@
 /** Knows which of the user's functions a client has called, so that its close can wait for them. */
 import { STOP_STEP_MS, type LogFields } from '../../base/index.ts';
+import { callGuarded } from '../../system/index.ts';
 import { registryClosed } from '../link/errors.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { settledWithin, sharedController } from '../time/waiting.ts';
+import { admits, awaitedUntilMs, closingAt, drainFrom, withFunction } from './drain.ts';
+import type { Begun, Drain, WaitingCall } from './drain.ts';
 
-/** A function of `withLock` or `lead`, or a handler that has lost its job with its session. */
+/** A function of `withLock` or `lead`, an `onError`, or a handler that has lost its job. */
 export interface RunningFunction {
   /** The subject of a sentence in the log. */
   readonly description: string;
@@ -15,24 +18,56 @@ export interface RunningFunction {
 
 export class RunningFunctions {
   readonly #environment: ClientEnvironment;
-  readonly #running = new Set<RunningFunction>();
-  /** Each wait has a listener, which is called when a function ends. */
+  readonly #running = new Map<RunningFunction, Begun>();
+  readonly #waiting = new Set<WaitingCall>();
+  /** Each wait has a listener, which is called when a function or a waiting call ends. */
   readonly #listeners = new Set<() => void>();
   readonly #stopping = sharedController();
   /** Undefined until the process shuts down. */
-  #drainUntilMs: number | undefined;
+  #drain: Drain | undefined;
 
   constructor(environment: ClientEnvironment) {
     this.#environment = environment;
   }
 
-  add(running: RunningFunction): void {
-    this.#running.add(running);
+  add(running: RunningFunction, tracksCalls = false): void {
+    const begun = { begunAtMs: this.#environment.now(), tracksCalls };
+    this.#running.set(running, begun);
+    this.#drain &&= withFunction(this.#drain, begun);
   }
 
   delete(running: RunningFunction): void {
     this.#running.delete(running);
     for (const listener of this.#listeners) listener();
+  }
+
+  /** Calls a callback whose result has no reader, and counts it until its promise settles. */
+  callUnawaited(running: RunningFunction, callback: () => unknown): void {
+    this.add(running);
+    void callGuarded(running.description, async () => {
+      try {
+        await callback();
+      } finally {
+        this.delete(running);
+      }
+    });
+  }
+
+  beginWait(): WaitingCall {
+    const call = { calledAtMs: this.#environment.now() };
+    this.#waiting.add(call);
+    return call;
+  }
+
+  endWait(call: WaitingCall): void {
+    this.#waiting.delete(call);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Whether the function of a call that is not known to be nested may begin. */
+  admits(call: WaitingCall): boolean {
+    if (this.#drain === undefined) return true;
+    return admits(this.#drain, call, this.#running.values(), this.#environment.now());
   }
 
   /** Aborts when a drain or a close begins. It ends the functions that never end by themselves. */
@@ -44,36 +79,48 @@ export class RunningFunctions {
     this.#stopping.abort(registryClosed());
   }
 
-  /** Makes a close within `forMs` wait for all functions, including those that begin later. */
-  drain(forMs: number): void {
-    this.#drainUntilMs = this.#environment.now() + forMs;
+  /** Makes a close wait `forMs` for all functions, and up to `atMostMs` for those that are late. */
+  drain(forMs: number, atMostMs: number): void {
+    this.#drain = drainFrom(this.#environment.now(), forMs, atMostMs);
     this.stop();
   }
 
   get drainLeftMs(): number {
-    return Math.max(0, (this.#drainUntilMs ?? -Infinity) - this.#environment.now());
+    return Math.max(0, (this.#drain?.untilMs ?? -Infinity) - this.#environment.now());
   }
 
   get isDraining(): boolean {
-    return this.#drainUntilMs !== undefined && this.#running.size > 0;
+    return this.#awaitedUntilMs > -Infinity;
+  }
+
+  get #awaitedUntilMs(): number {
+    if (this.#drain === undefined) return -Infinity;
+    return this.#running.size > 0 ? this.#drain.endMs : awaitedUntilMs(this.#drain, this.#waiting);
   }
 
   /** Resolves when no function runs, or after `forMs`. */
   endWithin(forMs: number): Promise<void> {
-    return this.#until(() => this.#running.size === 0, forMs);
+    const untilMs = this.#environment.now() + forMs;
+    return this.#waitUntil(() => (this.#running.size > 0 ? untilMs : -Infinity));
   }
 
   /** Waits for the rest of the drain, and names the functions that outlast it. */
   async finishDrain(): Promise<void> {
-    await this.endWithin(this.drainLeftMs);
+    this.#drain &&= closingAt(this.#drain, this.#environment.now());
+    await this.#waitUntil(() => this.#awaitedUntilMs);
     const remedy = 'End it sooner, or raise shutdown.drainTimeout';
-    for (const { description, fields } of this.#running) {
+    for (const { description, fields } of this.#running.keys()) {
       this.#environment.warn?.(`${description} has outlasted the drain. ${remedy}`, fields);
     }
   }
 
+  /** The sessions of the locks that running functions hold. */
+  get sessions(): number[] {
+    return Array.from(this.#running.keys()).flatMap(({ session }) => session ?? []);
+  }
+
   get holdLocks(): boolean {
-    for (const { session } of this.#running) if (session !== undefined) return true;
+    for (const { session } of this.#running.keys()) if (session !== undefined) return true;
     return false;
   }
 
@@ -82,23 +129,25 @@ export class RunningFunctions {
    * still run, and resolves to their sessions.
    */
   async abandon(): Promise<number[]> {
-    await this.#until(() => !this.holdLocks, STOP_STEP_MS.abortedFunction);
+    const untilMs = this.#environment.now() + STOP_STEP_MS.abortedFunction;
+    await this.#waitUntil(() => (this.holdLocks ? untilMs : -Infinity));
     const effect = 'so its lock stays until its session expires. End it when its signal aborts';
-    const sessions: number[] = [];
-    for (const { description, fields, session } of this.#running) {
+    for (const { description, fields, session } of this.#running.keys()) {
       if (session === undefined) continue;
       this.#environment.warn?.(`${description} still runs at the close, ${effect}`, fields);
-      sessions.push(session);
     }
-    return sessions;
+    return this.sessions;
   }
 
-  async #until(isMet: () => boolean, forMs: number): Promise<void> {
-    if (isMet()) return;
-    let listener!: () => void;
-    const met = new Promise<void>((resolve) => (listener = () => isMet() && resolve()));
-    this.#listeners.add(listener);
-    await settledWithin(met, forMs, this.#environment);
-    this.#listeners.delete(listener);
+  /** Waits for a deadline, which may move whenever a function or a waiting call ends. */
+  async #waitUntil(deadlineMs: () => number): Promise<void> {
+    const environment = this.#environment;
+    for (let untilMs = deadlineMs(); untilMs > environment.now(); untilMs = deadlineMs()) {
+      let listener!: () => void;
+      const changed = new Promise<void>((resolve) => (listener = resolve));
+      this.#listeners.add(listener);
+      await settledWithin(changed, Math.ceil(untilMs - environment.now()), environment);
+      this.#listeners.delete(listener);
+    }
   }
 }

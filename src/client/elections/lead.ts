@@ -1,10 +1,11 @@
 /** `Election.lead`: a candidate that campaigns again after every loss. */
 import { HoldfastError, jitteredBackoffMs, messageOf, type Backoff } from '../../base/index.ts';
-import { callGuarded, checkOnRead, onAbort } from '../../system/index.ts';
+import { checkOnRead, onAbort } from '../../system/index.ts';
 import type { Value } from '../api/common.ts';
 import type { Election, Leadership, LeadFunction, LeadOptions } from '../api/elections.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
+import type { RunningFunction } from '../calls/running-functions.ts';
 import { pause, sharedController } from '../time/waiting.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeValue } from '../values/records.ts';
@@ -15,6 +16,8 @@ const PAUSE_MS = 250;
 const BACKOFF: Backoff = { firstMs: 1_000, maxMs: 30_000 };
 /** After so long without an error, the backoff begins anew. */
 const RECOVERED_MS = 2 * BACKOFF.maxMs;
+/** A function that outlasts its leadership by this time is named in the log. */
+const OVERDUE_MS = 10_000;
 /** Errors that report the loss of a session or a lock, or a full cluster. */
 const SETBACKS: ReadonlySet<string> = new Set([
   'session-expired',
@@ -98,16 +101,17 @@ export class Candidates {
 
   /** Serves one term after the other, until the candidate is stopped. */
   async #stand(candidate: Candidate): Promise<void> {
-    const { environment } = this.#calls;
+    const { environment, functions } = this.#calls;
     const { onError, signal } = candidate;
     let failures = 0;
     let failedAtMs = -Infinity;
     while (!signal.aborted) {
+      const report = { description: '`onError` of `lead`', fields: {} };
       try {
-        await this.#serve(candidate);
+        await this.#serve(candidate, report);
       } catch (error) {
         if (onError === undefined) throw error;
-        callGuarded('`onError` of `lead`', () => onError(error));
+        functions.callUnawaited(report, () => onError(error));
         if (environment.now() - failedAtMs > RECOVERED_MS) failures = 0;
         failedAtMs = environment.now();
         const delayMs = jitteredBackoffMs(BACKOFF, failures++, environment.random());
@@ -116,8 +120,11 @@ export class Candidates {
     }
   }
 
-  /** Campaigns, leads for one term, and resigns. */
-  async #serve(candidate: Candidate): Promise<void> {
+  /**
+   * Campaigns, leads for one term, and resigns.
+   * @param report the call of `onError`, for which a shutdown waits from the error on
+   */
+  async #serve(candidate: Candidate, report: RunningFunction): Promise<void> {
     const { environment } = this.#calls;
     const { campaign, signal } = candidate;
     const elected = retryWithBackoff(campaign, environment, signal, mayPass);
@@ -125,12 +132,16 @@ export class Candidates {
       if (signal.aborted) return undefined;
       throw error;
     });
-    if (leadership !== undefined) await this.#run(leadership, candidate);
+    if (leadership !== undefined) await this.#run(leadership, candidate, report);
     await pause(PAUSE_MS, environment, signal);
   }
 
   /** Resolves once the leadership is lost or stopped, and its function has ended. */
-  async #run(leadership: Leadership, { body, onError, signal: stop }: Candidate): Promise<void> {
+  async #run(
+    leadership: Leadership,
+    { body, onError, signal: stop }: Candidate,
+    report: RunningFunction,
+  ): Promise<void> {
     const { environment, functions } = this.#calls;
     using term = firstOf([leadership.signal, stop]);
     const { signal } = term;
@@ -139,6 +150,7 @@ export class Candidates {
     const fields = { lock: name };
     const running = { description: `the function that led '${name}'`, fields, session };
     functions.add(running);
+    const endWatch = this.#watchOverdue(running, signal, stop);
     try {
       await body({ name, session, token, signal, proclaim: leadership.proclaim.bind(leadership) });
       await aborted(signal);
@@ -146,12 +158,32 @@ export class Candidates {
       if (signal.aborted && isEcho(error, signal)) return;
       // A call of the function may notice an outage or a loss before the signal does.
       const isSetback = signal.aborted || mayPass(error);
+      if (onError !== undefined) functions.add(report);
       if (onError !== undefined || !isSetback) throw error;
       const text = `${running.description} has failed: ${messageOf(error)}`;
       environment.warn?.(text, { ...fields, error });
     } finally {
+      endWatch();
       functions.delete(running);
     }
+  }
+
+  /** Names a function that keeps its candidate from campaigning again. Returns the watch's end. */
+  #watchOverdue(running: RunningFunction, term: AbortSignal, stop: AbortSignal): () => void {
+    const { environment } = this.#calls;
+    if (environment.warn === undefined) return () => undefined;
+    const fact = `${running.description} still runs ${OVERDUE_MS / 1_000} s after its leadership`;
+    const text = `${fact}, so this process does not campaign. End it when its signal aborts`;
+    const warn = (): void => environment.warn?.(text, running.fields);
+    let cancel: (() => void) | undefined;
+    const releases = [
+      onAbort(term, () => stop.aborted || (cancel = environment.setTimer(OVERDUE_MS, warn))),
+      onAbort(stop, () => cancel?.()),
+    ];
+    return () => {
+      for (const release of releases) release();
+      cancel?.();
+    };
   }
 }
 

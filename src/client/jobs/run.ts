@@ -261,7 +261,7 @@ export class Run implements RunningFunction {
   }
 
   #failed(error: unknown, minDelayMs: number): EndedRun {
-    const { environment, settings } = this.owner;
+    const { environment, functions, settings } = this.owner;
     const { id, token, attempt } = this.call;
     const text = oneLine(reasonOf(error), JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
     // The first failure has no time yet, and begins the period of `retryFor`.
@@ -270,7 +270,10 @@ export class Run implements RunningFunction {
     const isLast = error instanceof PermanentError || isUsedUp;
     const { onError } = settings;
     if (onError !== undefined) {
-      callGuarded('`onError` of a job', () => onError(error, this.#failedRun(isLast)));
+      const running = { description: '`onError` of a job', fields: this.fields };
+      const report = (): unknown => onError(error, this.#failedRun(isLast));
+      if (functions === undefined) callGuarded(running.description, report);
+      else functions.callUnawaited(running, report);
     } else {
       const next = isLast ? 'will not be retried' : 'will be retried';
       const more = isLast ? ` (see \`holdfast jobs show ${id}\`)` : '';

@@ -25,7 +25,7 @@ import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
 import { ownHold } from './own-hold.ts';
 import { Attempt, deadlineOf, lockCommand } from './requests.ts';
-import { type Origin, Warnings } from './warnings.ts';
+import { type Origin, TRACKS_CALLS, Warnings } from './warnings.ts';
 
 /** How long a call waits for the cluster after its function has ended, or after it has failed. */
 const RELEASE_MS = 500;
@@ -83,12 +83,20 @@ export class LockCalls {
     knownOptions('withLock', options);
     const origin = this.#warnings.origin();
     const list = lockList(names);
-    const holds = await this.#holdAll(list.names, lockRequest(options), origin);
     const { environment, functions } = this.#calls;
+    const waiting = functions.beginWait();
+    let holds: Hold[];
+    try {
+      holds = await this.#holdAll(list.names, lockRequest(options), origin);
+    } finally {
+      functions.endWait(waiting);
+    }
     const held = list.held(holds);
-    if (held.signal.aborted) {
+    const mayBegin = functions.admits(waiting) || origin.outer.some(({ isEnded }) => !isEnded);
+    if (held.signal.aborted || !mayBegin) {
+      const reason: unknown = held.signal.reason ?? registryClosed();
       await this.#giveUp(holds);
-      throw held.signal.reason;
+      throw reason;
     }
     const call = (): Promise<T> => body(held as Parameters<typeof body>[0]);
     const begunAtMs = environment.now();
@@ -96,7 +104,7 @@ export class LockCalls {
     const description = `the function under lock '${lock}'`;
     const counted = { description, fields: { lock }, session: held.session };
     // The function may close the client before its first `await`, so it is counted first.
-    functions.add(counted);
+    functions.add(counted, TRACKS_CALLS);
     const running = (async () => await this.#warnings.run(holds, origin, call))();
     const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
     let failure: unknown;

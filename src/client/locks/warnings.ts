@@ -21,6 +21,9 @@ const context =
     ? new AsyncLocalStorage<readonly Hold[]>()
     : undefined;
 
+/** Whether `Origin.outer` is complete. */
+export const TRACKS_CALLS: boolean = context !== undefined;
+
 /** Where a call was made. */
 export interface Origin {
   readonly outer: readonly Hold[];

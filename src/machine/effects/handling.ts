@@ -62,7 +62,8 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const failed =
     reportFailures && new Reports(warningIfRejected(reportFailures, warn), MAX_BATCH, timers);
   const counter = parts.cluster && new CallCounter(parts.cluster, timers);
-  const { onError = warningOfRepeats(warn) } = options;
+  const reporting = new Set<Promise<unknown>>();
+  const onError = trackedIn(reporting, options.onError ?? warningOfRepeats(warn));
   const shared = { handler, onError, settings, done, failed, counter, warn, timers, isServed };
   const close = (): Promise<unknown> =>
     Promise.all([done.close(), failed?.close(), counter?.reports.close()]);
@@ -101,7 +102,8 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     );
   const forget = parts.beforeStop?.(async (forMs, abortedMs = 0) => {
     isFinishing = true;
-    const finished = Promise.all(Array.from(runners, (runner) => runner.finish()));
+    const handled = Promise.all(Array.from(runners, (runner) => runner.finish()));
+    const finished = handled.then(() => Promise.allSettled(reporting));
     await within(forMs, finished);
     for (const runner of runners) runner.warnOfRunning();
     abort();
@@ -116,6 +118,18 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   await Promise.all(Array.from(runners, (runner) => runner.ended()));
   await close();
   forget?.();
+}
+
+/** Wraps a callback so that `pending` has its promises until they settle. */
+function trackedIn<A extends unknown[]>(
+  pending: Set<Promise<unknown>>,
+  callback: (...args: A) => unknown,
+): (...args: A) => unknown {
+  return (...args) => {
+    const result = Promise.resolve(callback(...args));
+    pending.add(result);
+    return result.finally(() => pending.delete(result));
+  };
 }
 
 /**
