@@ -31,6 +31,13 @@ const bugs: readonly Mutant[] = [
     replacement: '<= this.first.terms.limit',
   },
   {
+    id: 'hold-mutex-joined',
+    breaks: 'a caller with a limit is admitted beside the holder of a mutex',
+    file: 'src/registry/store/lock-queue.js',
+    text: 'held.mode !== terms.mode',
+    replacement: "held.mode !== terms.mode && terms.mode !== 'semaphore'",
+  },
+  {
     id: 'leader-unleased',
     breaks: 'the signal of a leadership aborts only when the node steps down',
     file: 'src/node/calls/watched-lease.js',

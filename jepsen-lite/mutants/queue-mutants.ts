@@ -33,7 +33,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'job-attempts',
     breaks: 'a job is repeated although its last attempt was lost',
-    file: 'src/jobs/workers.js',
+    file: 'src/jobs/losses.js',
     text: 'job.attempt >= attempts || ',
     replacement: '',
   },
@@ -108,10 +108,24 @@ const bugs: readonly Mutant[] = [
     replacement: 'true',
   },
   {
+    id: 'job-unexplained',
+    breaks: 'the neighbours of a faulty job return one by one after it is found',
+    file: 'src/jobs/losses.js',
+    text: "{ sharedLoss: 'explained' }",
+    replacement: '{}',
+  },
+  {
+    id: 'job-stale-letter',
+    breaks: 'a dead letter can be retried after its key was added with other data',
+    file: 'src/jobs/add.js',
+    text: 'supersede(queues, job,',
+    replacement: 'replaces && supersede(queues, job,',
+  },
+  {
     id: 'job-superseded',
     breaks: 'a dead letter can be retried after its key was replaced or discarded',
     file: 'src/jobs/commands.js',
-    text: ' || job.isSuperseded',
+    text: ' || isSupersededLetter(job)',
     replacement: '',
   },
   {

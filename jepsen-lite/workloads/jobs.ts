@@ -10,7 +10,7 @@ import { queuesChecker } from '../checkers/queues/checker.ts';
 import type { Healed, Listed, Served } from '../checkers/queues/records.ts';
 import { jobSituationsIn } from '../checkers/queues/situations.ts';
 import { STUCK_MS } from './holds/programs.ts';
-import { crashTwice, loseSessions, loseVoter, outlast } from './queues/drills.ts';
+import { crashRepeatedly, loseSessions, loseVoter, outlast } from './queues/drills.ts';
 import { addAny, ADDED, addLingering, callAny, discard } from './queues/job-calls.ts';
 import type { JobData, JobProgram } from './queues/job-program.ts';
 import { BACKLOG_MS, OVERLAPS, POLL_MS, Service, stop, until } from './queues/service.ts';
@@ -52,7 +52,7 @@ export const jobsWorkload: CreateWorkload = () => {
       await resetDate(context);
       // Some runs have no cluster until their faults end. They lose a run of a job here.
       const dormantFrom = await loseVoter(service, context);
-      if (hasTrueDates) await crashTwice(service, context);
+      if (hasTrueDates) await crashRepeatedly(service, context);
       const old = await resume(service, context, dormantFrom);
       const drill = hasTrueDates ? outlast(service, context) : undefined;
       // The backlog may have used up the memory.

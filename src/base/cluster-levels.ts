@@ -149,11 +149,11 @@ const FEATURES = {
   incrementTtl: 7,
   /** Transactions that only set TTLs have a reserve in a full state. */
   ttlReserve: 7,
-  /** The callers of a semaphore may have different limits. */
+  /** The callers of a lock may have different limits, or none. */
   mixedLimits: 7,
   /** A process runs several jobs at once that have lost one process each. */
   jointRepeats: 7,
-  /** A dead letter cannot be retried once its key was replaced or discarded. */
+  /** A dead letter cannot be retried once its key has a newer state. */
   supersededJobs: 7,
   /** Only the first run of a key's rule has the trace context of its addition. */
   untracedDates: 7,

@@ -33,6 +33,7 @@ export function registryView(
       const { view } = server.registry;
       return view.jobs?.queues().filter(({ name }) => view.mayReadQueue(login, name)) ?? [];
     },
+    mayReadQueue: (login, name) => server.registry.view.mayReadQueue(login, name),
     close: () => pages.close(),
   };
 }

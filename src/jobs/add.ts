@@ -6,7 +6,7 @@ import { Queues } from './queues.ts';
 import { hasRule, renewRun } from './repeats.ts';
 import { queueFull, makeRoom } from './retention.ts';
 import { idOf, KEYED, Lane, withKey, type Job } from './state.ts';
-import { supersedeDeadLetters } from './superseded.ts';
+import { supersede } from './superseded.ts';
 
 export interface AddRequest {
   readonly job: Pick<Job, 'queue' | 'due' | 'key' | 'traceparent' | 'rule'>;
@@ -116,9 +116,10 @@ function replacedJobs({ ruled, blocked, holder }: KeyedJobs, holderStays: boolea
 function applyInsertion(queues: Queues, { job, data, replaces }: AddRequest, plan: Insertion): Job {
   const { queue, key, traceparent, rule } = job;
   const { discarded, removed, lane, due, isSuspect, renewed } = plan;
-  if (replaces) supersedeDeadLetters(queues, queue, key!, rule && data);
   if (discarded) queues.change(discarded, { isDiscarded: true });
   for (const old of removed) queues.remove(old);
+  // A replacement with the same data may have moved the job to another date.
+  supersede(queues, job, replaces && rule === undefined ? undefined : data);
   const bytes = Queues.bytesOf(data, job);
   if (!makeRoom(queues, queue, bytes)) throw queueFull(queues, queue, bytes);
   queues.open(queue);

@@ -2,10 +2,11 @@
 import type { JobQuery, JobRequest } from '../registry/index.ts';
 import { add } from './add.ts';
 import { oneOf, queueName, text, type Fields } from './input.ts';
+import { withoutSharedLoss } from './losses.ts';
 import type { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
 import { declarers, jobsIn, KEYED, Lane, withKey, type Job } from './state.ts';
-import { supersedeDeadLetters } from './superseded.ts';
+import { isSupersededLetter, supersede, supersedeByDiscard } from './superseded.ts';
 import { clearSuspicion } from './suspicion.ts';
 import { sync } from './sync.ts';
 import { sweep } from './workers.ts';
@@ -37,13 +38,13 @@ function idleJob(queues: Queues, id: string): Job | undefined {
 }
 
 function retry(queues: Queues, job: Job | undefined): boolean {
-  if (job === undefined || job.lane === Lane.done || job.isSuperseded) return false;
+  if (job === undefined || job.lane === Lane.done || isSupersededLetter(job)) return false;
   if (job.rule !== undefined) return (queues.move(job, Lane.planned, queues.date), true);
   if ((withKey(queues.state, 'keys', job) ?? job).number !== job.number) return false;
   // An operator who asks for a run takes the risk that it ends a process.
   clearSuspicion(queues, job.queue);
   const past = { detail: undefined, failingSince: undefined, isSuspect: undefined };
-  queues.enqueue(job, queues.date, { attempt: 0, lost: 0, token: 0, ...past });
+  queues.enqueue(withoutSharedLoss(job), queues.date, { attempt: 0, lost: 0, token: 0, ...past });
   return true;
 }
 
@@ -51,8 +52,10 @@ function retry(queues: Queues, job: Job | undefined): boolean {
 function discard(queues: Queues, id: string): boolean {
   const { state } = queues;
   const job = idleJob(queues, id);
-  if (job !== undefined) queues.remove(job);
-  else if (!state.schedules.has(id) || declarers(state, id).length > 0) return false;
+  if (job !== undefined) {
+    supersedeByDiscard(queues, job);
+    queues.remove(job);
+  } else if (!state.schedules.has(id) || declarers(state, id).length > 0) return false;
   else {
     state.schedules.delete(id);
     const lanes = [Lane.lost, Lane.waiting, Lane.dead, Lane.done];
@@ -66,7 +69,7 @@ function discard(queues: Queues, id: string): boolean {
 /** Discards the rule and the waiting jobs of a key. A running one goes on, but is not retried. */
 function discardKeyed(queues: Queues, queue: string, key: string): boolean {
   queues.authorize('write', queue);
-  supersedeDeadLetters(queues, queue, key);
+  supersede(queues, { queue, key });
   const found = KEYED.flatMap((index) => withKey(queues.state, index, { queue, key }) ?? []);
   for (const job of found) {
     if (job.lane === Lane.running) queues.change(job, { isDiscarded: true });

@@ -3,7 +3,6 @@ import type { Queues } from './queues.ts';
 import { renewRun } from './repeats.ts';
 import { dropDeadLetter, makeRoom, trimDone } from './retention.ts';
 import { firstIn, idOf, isSuspect, Lane, withKey, type Job } from './state.ts';
-import { isRunSuperseded } from './superseded.ts';
 import { clearSuspicion } from './suspicion.ts';
 
 /** The most dead letters that a schedule keeps. They have no data, and it may fail for ever. */
@@ -66,13 +65,7 @@ export function fail(queues: Queues, job: Job, failure: Failure): void {
   }
   // A rule goes on in a full queue, so its dead letters would take the memory of all others.
   if (!isRoomy && withKey(state, 'ruleKeys', job)) return dropDeadLetter(queues, job);
-  end(queues, job, {
-    lane: Lane.dead,
-    error,
-    lost,
-    detail: isRoomy ? detail : undefined,
-    ...(isRunSuperseded(queues, job) && { isSuperseded: true }),
-  });
+  end(queues, job, { lane: Lane.dead, error, lost, detail: isRoomy ? detail : undefined });
   if (queues.get(queue)!.dead <= SCHEDULE_DEAD_LETTERS) return;
   const oldest = firstIn(state, queue, Lane.dead)!;
   if (oldest.isScheduled) queues.remove(oldest);

@@ -14,6 +14,7 @@ import {
   withKey,
 } from './state.ts';
 import type { Job, JobsState, Queue } from './state.ts';
+import { isSupersededLetter } from './superseded.ts';
 import { isQueueSuspect } from './suspicion.ts';
 import { hasWithheldJob } from './turns.ts';
 
@@ -105,6 +106,7 @@ function jobDetails(state: JobsState, job: Job): StoredJob {
     id, queue, state: STATE_OF_LANE[lane], data, key, attempt, due, worker, error, cursor, rule,
     [lane === Lane.done ? 'result' : 'stack']: detail,
     isOverdue: isOverdue(job) || undefined,
+    isSuperseded: isSupersededLetter(job) || undefined,
     isUnplanned: lane === Lane.unplanned || undefined,
   };
 }

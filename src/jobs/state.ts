@@ -1,7 +1,7 @@
 /** The replicated state of jobs. Its shape is a stored format: a change needs a level. */
 import { SortedMap } from '../machine-state/sorted-map.ts';
 import { StateMap } from '../machine-state/state-map.ts';
-import type { JobPolicy, JobRule, RepeatRule } from '../registry/index.ts';
+import { LAST_DATE, type JobPolicy, type JobRule, type RepeatRule } from '../registry/index.ts';
 import type { VoterView, WorkerIdentity } from '../registry/index.ts';
 
 /** The parts of a queue, in the order of `index`. */
@@ -52,8 +52,10 @@ export interface Job {
   readonly rule?: RepeatRule | undefined;
   /** Its key was discarded during this run, which gets no retry. */
   readonly isDiscarded?: true | undefined;
-  /** Set for a dead letter whose key was replaced or discarded. It cannot be retried. */
+  /** Its key has a newer state. As a dead letter, it cannot be retried. */
   readonly isSuperseded?: true;
+  /** Set if its latest loss was that of several repeats: see `losses.ts`. */
+  readonly sharedLoss?: 'unexplained' | 'explained' | undefined;
   /** The majority was lost while it ran, or an earlier date of its rule has lost two processes. */
   readonly isSuspect?: true | undefined;
 }
@@ -177,6 +179,11 @@ export function withKey(
 ): Job | undefined {
   const id = key === undefined ? undefined : state[index].get(`${queue}:${key}`);
   return id === undefined ? undefined : state.jobs.get(id);
+}
+
+/** The date in a job's number, which is in microseconds unless a schedule has fired it. */
+export function addedAt({ number }: Job): number {
+  return number > LAST_DATE ? number / 1000 : number;
 }
 
 export function isOverdue({ lane, token, overdueToken }: Job): boolean {

@@ -1,34 +1,45 @@
 /**
- * The dead letters whose key was replaced or discarded. They stay as the record of a failure, but
+ * The jobs whose key has a newer state. As dead letters they stay as the record of a failure, but
  * cannot be retried, since their data are outdated.
  */
 import type { Queues } from './queues.ts';
 import { idOf, Lane, withKey, type Job } from './state.ts';
 
-/** @param ruleData the data of the key's new rule, which remain current */
-export function supersedeDeadLetters(
+/**
+ * Supersedes the dead letters of a key, and its unfinished job, which may become one.
+ * @param currentData jobs with these data remain current
+ */
+export function supersede(
   queues: Queues,
-  queue: string,
-  key: string,
-  ruleData?: string,
+  { queue, key }: Pick<Job, 'queue' | 'key'>,
+  currentData?: string,
 ): void {
-  if (!queues.has('supersededJobs')) return;
+  if (key === undefined || !queues.has('supersededJobs')) return;
   const { state } = queues;
-  const indexed = state.deadKeys.range({ prefix: [queue, key] });
-  const ids = new Set(Array.from(indexed, ([[, , number]]) => idOf({ queue, number })));
-  // `deadKeys` lacks the dead letters of earlier levels.
-  const last = withKey(state, 'endedKeys', { queue, key });
-  if (last?.lane === Lane.dead) ids.add(idOf(last));
-  for (const id of ids) {
-    if (state.data.get(id) !== ruleData) queues.change(state.jobs.get(id)!, { isSuperseded: true });
+  const outdated = new Set<string>();
+  for (const [[, , number]] of state.deadKeys.range({ prefix: [queue, key] })) {
+    const id = idOf({ queue, number });
+    // All current dead letters of a key have the same data.
+    if (state.data.get(id) === currentData) break;
+    outdated.add(id);
   }
+  // `deadKeys` lacks the dead letters of earlier levels, of which `endedKeys` has the last.
+  for (const index of ['keys', 'endedKeys'] as const) {
+    const job = withKey(state, index, { queue, key });
+    if (job === undefined || job.lane === Lane.done) continue;
+    if (state.data.get(idOf(job)) !== currentData) outdated.add(idOf(job));
+  }
+  for (const id of outdated) queues.change(state.jobs.get(id)!, { isSuperseded: true });
 }
 
-/** Whether the key of a running job was replaced or discarded since that job was added. */
-export function isRunSuperseded(queues: Queues, job: Job): boolean {
-  if (!queues.has('supersededJobs')) return false;
+/** Call it before a job is discarded by its id. To delete an ended job changes no key's state. */
+export function supersedeByDiscard(queues: Queues, job: Job): void {
+  if (job.lane === Lane.dead || job.lane === Lane.done) return;
   const { state } = queues;
-  if (job.isDiscarded || withKey(state, 'blockedKeys', job)) return true;
-  const rule = withKey(state, 'ruleKeys', job);
-  return rule !== undefined && state.data.get(idOf(rule)) !== state.data.get(idOf(job));
+  const remainingRule = job.rule === undefined ? withKey(state, 'ruleKeys', job) : undefined;
+  supersede(queues, job, remainingRule && state.data.get(idOf(remainingRule)));
+}
+
+export function isSupersededLetter(job: Job): boolean {
+  return job.lane === Lane.dead && job.isSuperseded === true;
 }

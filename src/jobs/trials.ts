@@ -7,8 +7,8 @@ import { idOf, isSuspect, jobsIn, Lane, NO_TRIAL, type Job, type JobsState } fro
 
 /** A trial ends with its repeats, or this long after the last one began. */
 const TRIAL_MS = 30_000;
-/** For this time, repeats are left to a node that has room for all of them. */
-const HEAD_START_MS = 2_000;
+/** How long the preferred node or job has before the others. Workers ask within this time. */
+export const HEAD_START_MS = 2_000;
 
 /**
  * Whether the command's worker may begin this repeat.
@@ -23,21 +23,15 @@ export function mayRepeat(queues: Queues, job: Job, slots: number): boolean {
   // The end of a trial is far ahead only after an operator has reset the cluster's date.
   const trialMs = state.trial.until - date;
   if (trialMs > 0 && trialMs <= TRIAL_MS) return false;
-  const isEarly = queues.has('jointRepeats') && date < job.at + HEAD_START_MS;
+  // A node that has room for all repeats goes first.
+  const isEarly = !runsAlone(queues, job) && date < job.at + HEAD_START_MS;
   return !isEarly || Array.from(jobsIn(state, job.queue, Lane.lost)).length <= slots;
 }
 
-/** A repeat runs without others if their fault could make it a dead letter. */
-function runsAlone(queues: Queues, job: Job): boolean {
-  if (!queues.has('jointRepeats') || isSuspect(job)) return true;
-  const attempt = job.lane === Lane.running ? job.attempt : job.attempt + 1;
-  return attempt >= queues.state.policies.get([job.queue, queues.call.session])!.attempts;
-}
-
-/** Returns the ids of a worker's repeats if it has several, since its loss then convicts none. */
-export function jointRepeats(queues: Queues, session: number): ReadonlySet<string> {
-  const repeats = queues.has('jointRepeats') ? allRepeatsOf(queues.state, session) : [];
-  return new Set(repeats.length > 1 ? repeats.filter((job) => !isSuspect(job)).map(idOf) : []);
+/** Whether a repeat runs beside no other, so that a further loss shows its fault. */
+export function runsAlone(queues: Queues, job: Job): boolean {
+  if (!queues.has('jointRepeats') || job.isSuspect) return true;
+  return isSuspect(job) && job.sharedLoss !== 'explained';
 }
 
 /** Returns one of a worker's repeats, without a search. */
@@ -47,7 +41,7 @@ function repeatOf(state: JobsState, session: number): Job | undefined {
   return job?.lane === Lane.running && job.at === session ? job : undefined;
 }
 
-function allRepeatsOf(state: JobsState, session: number): Job[] {
+export function allRepeatsOf(state: JobsState, session: number): Job[] {
   const { queues } = state.workers.get(session)!;
   const runs = queues.flatMap((name) => Array.from(jobsIn(state, name, Lane.running, session)));
   return runs.filter((job) => job.lost > 0 || isSuspect(job));

@@ -1,7 +1,6 @@
 /** Which job of a queue runs next, and from when on. */
-import { LAST_DATE } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
-import { idOf, isSuspect, jobsIn, Lane, type Job, type JobsState } from './state.ts';
+import { addedAt, idOf, isSuspect, jobsIn, Lane, type Job, type JobsState } from './state.ts';
 import { turnsOfLevel5 } from './suspicion.ts';
 import { mayRepeat } from './trials.ts';
 
@@ -42,6 +41,7 @@ export function nextJob(
   if (!queues.has('isolatedRepeats')) return turnsOfLevel5(queues, name, isNeeded, fresh, repeats);
   let next = fresh && { job: fresh, at: fresh.at };
   for (const job of repeats) {
+    if (isNeeded && awaitsVoter(state, job)) continue;
     const isWithheld = isNeeded && isSuspect(job);
     const due = job.at + (isWithheld ? WITHHELD_MS : 0);
     const mustWait =
@@ -51,6 +51,11 @@ export function nextJob(
     if (!isWithheld) break;
   }
   return next;
+}
+
+/** The further run that a shared loss grants must not cost the majority. */
+function awaitsVoter({ voters }: JobsState, job: Job): boolean {
+  return job.sharedLoss !== undefined && voters.missing.length > 0;
 }
 
 /** The lost run of a schedule goes first, since it holds up its later dates. */
@@ -66,20 +71,22 @@ function yieldsToSchedule(queues: Queues, name: string): boolean {
 
 /** Call it at a date that a lost job may hold up. That date would run beside a repeat, too. */
 export function hurry(queues: Queues, job: Job | undefined): void {
-  if (job?.lane !== Lane.lost || isSuspect(job) || !queues.has('isolatedRepeats')) return;
-  if (queues.date - job.at >= PATIENCE_MS) queues.move(job, Lane.waiting, job.due);
+  if (job?.lane !== Lane.lost || !queues.has('isolatedRepeats')) return;
+  const waitedMs = queues.date - job.at;
+  if (!isSuspect(job) && waitedMs >= PATIENCE_MS) queues.move(job, Lane.waiting, job.due);
+  // A dead machine must not stop a rule, whose next date would be withheld only this long.
+  if (awaitsVoter(queues.state, job) && waitedMs >= WITHHELD_MS)
+    queues.change(job, { sharedLoss: undefined });
 }
 
 export function hasWithheldJob(state: JobsState, name: string): boolean {
   return Array.from(jobsIn(state, name, Lane.lost)).some(isSuspect);
 }
 
-const dateOf = ({ number }: Job): number => (number > LAST_DATE ? number / 1000 : number);
-
 /** With `overlap: 'wait'` it is the turn of the oldest run, even while that waits for a retry. */
 function inTurn(state: JobsState, name: string, lane: Lane): Iterable<Job> {
   if (state.schedules.get(name)?.rule.overlap !== 'wait') return jobsIn(state, name, lane);
   const all = [...jobsIn(state, name, Lane.lost), ...jobsIn(state, name, Lane.waiting)];
-  const [oldest] = all.toSorted((a, b) => dateOf(a) - dateOf(b));
+  const [oldest] = all.toSorted((a, b) => addedAt(a) - addedAt(b));
   return oldest?.lane === lane ? [oldest] : [];
 }

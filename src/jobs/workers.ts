@@ -1,12 +1,13 @@
 /** Declares and removes workers, and settles the runs of those that are lost. */
 import type { VoterView } from '../registry/index.ts';
 import { fields, list, malformed, policyOf, rejected, text, whole, type Fields } from './input.ts';
-import { fail, giveBack } from './outcomes.ts';
+import { lossOf, settleLostRun } from './losses.ts';
+import { giveBack } from './outcomes.ts';
 import type { Queues } from './queues.ts';
 import { reconcile } from './schedules.ts';
 import { idOf, jobsIn, Lane, type Job, type Worker } from './state.ts';
 import { clearSuspicion, suspect } from './suspicion.ts';
-import { beginTrial, jointRepeats } from './trials.ts';
+import { beginTrial } from './trials.ts';
 
 /** The heap that a worker's declaration of one queue may take. */
 const DECLARATION_BYTES = 4_096;
@@ -133,24 +134,12 @@ function postpone(queues: Queues, session: number, ids: readonly string[]): void
 }
 
 function remove(queues: Queues, session: number, worker: Worker): void {
-  const { state, date } = queues;
-  const isRecovered = queues.has('isolatedRepeats') && queues.call.isOnHold();
-  const joint = jointRepeats(queues, session);
-  // Most hosts kill a process before its drain is over, which is no fault of its jobs.
-  const wasStopping = worker.isLeaving === true && queues.has('killedDrains');
+  const { state } = queues;
+  const loss = lossOf(queues, session);
   leave(queues, session, false);
   for (const name of worker.queues) {
-    const { attempts, lostRuns, lostDelayMs } = state.policies.get([name, session])!;
-    // If an operator closed the session, its process may not know that until the TTL has passed.
-    const retryAt = date + Math.max(lostDelayMs, worker.ttlMs);
-    const error = `the process ${worker.label} was lost during the run`;
     for (const job of Array.from(jobsIn(state, name, Lane.running, session))) {
-      const lost = job.lost + 1;
-      const isLast = job.attempt >= attempts || (lost >= lostRuns && !joint.has(idOf(job)));
-      // A recovery has left a single copy of the data, and this job may be the cause.
-      const blamed = isRecovered ? { ...job, isSuspect: true as const } : job;
-      if (wasStopping) giveBack(queues, job, retryAt);
-      else fail(queues, blamed, { error, retryAt: isLast ? undefined : retryAt, lost });
+      settleLostRun(queues, job, loss);
       // Its slot of `limit` is free.
       queues.wake(name);
     }

@@ -31,7 +31,7 @@ test('[CLI-51] lock --limit sets the number of permits, which may differ', async
   await rejected(1, /locked/, ...licences, '--permits', '2', '--try');
   await ok(...licences, '--try', '--ttl', '1m');
   await ok('lock', 'cli/permits', '--limit', '4', '--try', '--ttl', '1m');
-  await rejected(1, /lock-conflict.*holdfast locks/, 'lock', 'cli/permits', '--try');
+  await rejected(1, /locked \(semaphore\)/, 'lock', 'cli/permits', '--try');
   await rejected(2, /--permits needs --limit/, 'lock', 'k', '--permits', '2');
   await rejected(2, /--shared and --limit/, 'lock', 'k', '--shared', '--limit', '2');
   await rejected(2, /permits must be from 1/, 'lock', 'k', '--limit', '2', '--permits', '3');

@@ -121,8 +121,11 @@ test('[LOCK-301] lead rejects for a failing function and for a hopeless campaign
     (await failure(election.lead('a', fail, { session: 1 } as never))).code,
     'invalid-argument',
   );
-  await time.until(registry.acquire('n', { limit: 2 }));
-  assert.equal((await time.until(failure(election.lead('a', fail)))).code, 'lock-conflict');
+  // Below level 7, the name of a semaphore cannot be that of an election.
+  const old = harness();
+  await old.time.until(old.registry.acquire('n', { limit: 2 }));
+  const hopeless = failure(old.registry.election('n').lead('a', fail));
+  assert.equal((await old.time.until(hopeless)).code, 'lock-conflict');
   await time.until(registry.close());
   assert.equal((await failure(election.lead('a', fail))).code, 'closed');
   assert.deepEqual(

@@ -239,9 +239,8 @@ test('[LOCK-36] each caller of a semaphore is admitted by its own limit', async 
   const [first, second, third] = [await take(2), await take(2), await take(4)];
   assert.equal((await time.until(registry.locks())).locks[0]!.limit, 4);
   assert.equal((await failure(take(3))).code, 'locked');
-  for (const options of [{}, SHARED, { limit: 2, session: third.session }]) {
-    assert.equal((await failure(time.until(registry.lock('s', options)))).code, 'lock-conflict');
-  }
+  const other = registry.lock('s', { limit: 2, session: third.session });
+  assert.equal((await failure(time.until(other))).code, 'lock-conflict');
   const again = await time.until(registry.lock('s', { limit: 4, session: third.session }));
   assert.equal(again.token, third.token);
   const waiting = registry.acquire('s', { limit: 2 });
@@ -251,14 +250,20 @@ test('[LOCK-36] each caller of a semaphore is admitted by its own limit', async 
   await time.until(Promise.all([second.unlock(), waiting]));
 });
 
-test('[LOCK-36] the holder of a plain lock, or of a limit of 1, stays alone', async () => {
-  for (const [options, code] of [
-    [{}, 'lock-conflict'],
-    [{ limit: 1 }, 'locked'],
-  ] as const) {
+test('[LOCK-36] callers with and without a limit wait for each other', async () => {
+  for (const options of [{}, SHARED, { limit: 1 }]) {
     const { time, registry } = raisedHarness();
-    await time.until(registry.acquire('s', options));
-    const error = await failure(time.until(registry.acquire('s', { limit: 5, try: true })));
-    assert.equal(error.code, code);
+    const calls = [];
+    for (const terms of [options, { limit: 5 }, { limit: 5 }, options]) {
+      calls.push(registry.acquire('s', terms));
+      await time.advance(100);
+    }
+    const holders = [];
+    for (const call of calls) {
+      const lock = await time.until(call);
+      holders.push((await time.until(registry.lockQueue('s'))).filter(({ held }) => held).length);
+      await time.until(lock.unlock());
+    }
+    assert.deepEqual(holders, [1, 2, 1, 1]);
   }
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClaimedJob, EndedRun } from '../../src/registry/index.ts';
-import { POLICY, Rig } from './support/job-rig.ts';
+import { POLICY, Rig, RULE } from './support/job-rig.ts';
 
 const TTL_MS = 15_000;
 const done = ([id, token]: ClaimedJob): EndedRun => [id, token, 'done'];
@@ -69,17 +69,73 @@ test('[JOB-12] a voter that goes missing during its repeats has 30 s to restart'
   assert.deepEqual(rig.claim(3), [ids[2]]);
 });
 
-test('[JOB-37] jobs that are lost together again run alone, and spare the majority', () => {
-  const { rig, ids } = crashed(3);
+test('[JOB-37] after a shared loss jobs run alone, newest first, until one is at fault', () => {
+  const { rig, ids } = crashed(5);
   assert.deepEqual(rig.claim(2), ids);
-  lose(rig, 2, ['n3', 'n4']);
-  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 300_000 });
-  rig.sweep();
-  assert.deepEqual(rig.claim(3), [ids[0]]);
+  lose(rig, 2);
+  rig.date += 3_000;
+  const { runs } = rig.sync(3);
+  assert.deepEqual(
+    [runs.map(([id]) => id), rig.claim(3, {}, runs.map(done))],
+    [[ids[4]], [ids[3]]],
+  );
   lose(rig, 3);
-  const { runs } = rig.sync(4);
-  assert.deepEqual(rig.claim(4, {}, runs.map(done)), [ids[2]]);
-  assert.deepEqual([rig.queue.dead, rig.queue.succeeded], [1, 1]);
+  assert.deepEqual([rig.claim(4).toSorted(), rig.queue.dead], [ids.slice(0, 3), 1]);
+  lose(rig, 4);
+  rig.date += 3_000;
+  assert.deepEqual([rig.claim(5), rig.queue.dead], [[ids[2]], 1], 'a second job is at fault');
+});
+
+test('[JOB-37] the newest job of all queues goes first', () => {
+  const rig = new Rig();
+  const [, newest] = [rig.add(), rig.add('1', 'r')];
+  const claimAll = (session: number) =>
+    ['q', 'r'].flatMap((queue) => rig.claim(session, { queue }));
+  for (const session of [1, 2]) {
+    claimAll(session);
+    lose(rig, session);
+  }
+  assert.deepEqual(claimAll(3), [newest]);
+});
+
+test('[JOB-37] a faulty job among others leaves three of five voters, if none restarts', () => {
+  const { rig, ids } = crashed(3);
+  rig.claim(2);
+  lose(rig, 2, ['n3', 'n4', 'n5']);
+  rig.date += 86_400_000;
+  const fresh = rig.add();
+  assert.deepEqual([rig.claim(3), rig.queue.isWithheld], [[fresh], true]);
+  rig.apply({ type: 'retry', id: ids[0] });
+  assert.deepEqual(rig.claim(3), [ids[0]], 'an operator may take the risk');
+  rig.woken.length = 0;
+  rig.sweep({ missing: ['n1'], needed: [] });
+  assert.deepEqual([rig.woken, rig.claim(3)], [[3], [ids[2]]]);
+});
+
+test('[JOB-37] a single voter goes on five minutes after a shared loss', () => {
+  const { rig, ids } = crashed(2);
+  rig.claim(2);
+  lose(rig, 2);
+  rig.claim(3, { count: 0 });
+  rig.sweep({ missing: [], needed: ['n3'] });
+  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 300_000 });
+  rig.date += 300_000;
+  assert.deepEqual(rig.claim(3), [ids[1]]);
+});
+
+test('[JOB-37] a shared loss stops no schedule for good', () => {
+  const rig = new Rig();
+  const rule = { ...RULE, overlap: 'skip' };
+  const [id] = rig.tick(1, rule).runs[0]!;
+  rig.add('1', 'r');
+  for (const session of [1, 2]) {
+    rig.claim(session, { policy: { ...POLICY, rule } });
+    rig.claim(session, { queue: 'r' });
+    lose(rig, session, ['n3', 'n4', 'n5']);
+  }
+  assert.deepEqual(rig.tick(3, rule).runs, []);
+  rig.date += 300_000;
+  assert.equal(rig.tick(3, rule).runs[0]?.[0], id);
 });
 
 test('[JOB-37] the only repeat that still runs is a dead letter at its second loss', () => {
@@ -90,21 +146,15 @@ test('[JOB-37] the only repeat that still runs is a dead letter at its second lo
   assert.deepEqual([rig.queue.dead, rig.queue.waiting], [1, 1]);
 });
 
-test('[JOB-37] a last attempt runs beside no other repeat', () => {
-  const last = { queue: 'r', policy: { ...POLICY, attempts: 2 } };
-  for (const wants of [
-    [last, {}],
-    [{}, last],
-  ]) {
-    const rig = new Rig();
-    for (const queue of ['q', 'r']) rig.add('1', queue);
-    for (const want of wants) rig.claim(1, want);
-    lose(rig, 1);
-    assert.deepEqual(
-      wants.map((want) => rig.claim(2, want).length),
-      [1, 0],
-    );
-  }
+test('[JOB-37] last attempts return together, and only the faulty one is a dead letter', () => {
+  const want = { policy: { ...POLICY, attempts: 2 } };
+  const { rig, ids } = crashed(3);
+  assert.deepEqual(rig.claim(2, want), ids);
+  lose(rig, 2);
+  assert.deepEqual(rig.claim(3, want), [ids[2]]);
+  lose(rig, 3);
+  const attempts = rig.sync(4, want).runs.map(([, , attempt]) => attempt);
+  assert.deepEqual([attempts, rig.queue.dead], [[2, 2], 1]);
 });
 
 test('[JOB-48] deploys that kill a draining process make no dead letter', () => {

@@ -273,11 +273,15 @@ async function retryAll(jobs: ReturnType<typeof testJobs>): Promise<unknown[]> {
 test('[JOB-38] replace and discard supersede all dead letters of their key', async () => {
   const { jobs, queue } = begin();
   queue.work(failForGood, quiet);
-  for (const [data, key] of Object.entries({ a: 'k', b: 'k', other: 'k2' })) {
+  for (const [data, key] of [
+    ['a', 'k'],
+    ['a', 'k'],
+    ['other', 'k2'],
+  ] as const) {
     await queue.add(data, { key });
     await jobs.advance();
   }
-  assert.deepEqual(await retryAll(jobs), ['a', 'b', 'other']);
+  assert.deepEqual(await retryAll(jobs), ['a', 'a', 'other']);
   await queue.add('c', replace);
   await jobs.advance();
   assert.deepEqual(await retryAll(jobs), ['other', 'c']);
@@ -286,7 +290,46 @@ test('[JOB-38] replace and discard supersede all dead letters of their key', asy
   assert.equal((await jobs.list({ state: 'dead' })).length, 4);
 });
 
-test('[JOB-38] they also supersede a running job that fails afterwards', async () => {
+test('[JOB-38] a plain add with other data supersedes, and the list shows that', async () => {
+  const { jobs, queue } = begin();
+  queue.work(failForGood, quiet);
+  for (const data of ['a', 'b']) {
+    await queue.add(data, { key: 'k' });
+    await jobs.advance();
+  }
+  const marks = (await jobs.list()).map(({ isSuperseded }) => isSuperseded);
+  assert.deepEqual([marks, await retryAll(jobs)], [[true, undefined], ['b']]);
+});
+
+test('[JOB-38] a discard by id supersedes, unless that job has ended', async () => {
+  for (const [options, accepted] of [
+    [{ delay: '1h' }, []],
+    [{ cron: '0 0 1 1 *' }, []],
+    [{}, ['a']],
+  ] as const) {
+    const { jobs, queue } = begin();
+    queue.work(failForGood, quiet);
+    await queue.add('a', { key: 'k' });
+    await jobs.advance();
+    const { id } = await queue.add('a', { key: 'k', ...options });
+    await jobs.advance();
+    assert.deepEqual([await jobs.discard(id), await retryAll(jobs)], [true, accepted]);
+  }
+});
+
+test('[JOB-38] a running job stays superseded when its replacement is discarded', async () => {
+  const { jobs, queue } = begin();
+  const [opened, open] = gate();
+  queue.work(() => opened.then(failForGood), quiet);
+  const { id } = await queue.add('old', replace);
+  await jobs.advance();
+  await jobs.discard((await queue.add('new', replace)).id);
+  open();
+  await jobs.advance('1s');
+  assert.deepEqual([(await jobs.get(id))?.state, await jobs.retry(id)], ['dead', false]);
+});
+
+test('[JOB-38] replace and discard also supersede a running job that fails later', async () => {
   for (const options of [replace, { ...replace, cron: '0 0 1 1 *' }, undefined]) {
     const { jobs, queue } = begin();
     const [opened, open] = gate();

@@ -66,19 +66,22 @@ test('[JOB-12] the lost run of a schedule goes before the lost jobs of a queue',
   assert.deepEqual([id, rig.claim(2, videos, [[id, token, 'done']])], [run, [video]]);
 });
 
-test('[JOB-12] a long last attempt holds up the dates of a schedule or key for a minute', () => {
+test('[JOB-12] a running suspect holds up the dates of a schedule or key for a minute', () => {
   for (const isKey of [false, true]) {
     const rig = new Rig();
     const want = isKey ? {} : { policy: { ...POLICY, rule: { ...RULE, overlap: 'skip' } } };
     const video = rig.add('1', 'videos');
-    rig.claim(1, { queue: 'videos' });
+    const videos = { ...PATIENT, queue: 'videos' };
+    rig.claim(8, videos);
+    lose(rig, 8);
+    rig.claim(1, videos);
     if (isKey) rig.apply({ type: 'addKeyed', queue: 'q', key: 'k', data: '', rule: MINUTELY });
     else rig.sync(1, want);
     const [[id] = assert.fail()] = nextDate(rig, 1).runs;
     lose(rig, 1);
-    assert.deepEqual(rig.claim(2, { queue: 'videos', policy: { ...POLICY, attempts: 2 } }), [
-      video,
-    ]);
+    rig.claim(2, { ...videos, count: 0 });
+    rig.sweep();
+    assert.deepEqual(rig.claim(2, videos), [video]);
     rig.sync(2, want);
     assert.deepEqual(nextDate(rig, 2).runs, []);
     assert.equal(nextDate(rig, 2).runs[0]?.[0], id);

@@ -396,7 +396,6 @@ export class Model implements TxnHost {
   #conflicts(header: CommandHeader, name: string, asked: LockTerms): boolean {
     const { mode, permits, limit, delayMs } = asked;
     return this.queue(name).some(({ session, terms }) => {
-      if ((terms.mode === 'semaphore') !== (mode === 'semaphore')) return true;
       if (terms.limit !== limit && (this.level === 1 || session === header.session)) return true;
       if (session !== header.session) return false;
       return terms.mode !== mode || terms.permits !== permits || terms.delayMs < delayMs;

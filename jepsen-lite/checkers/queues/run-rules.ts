@@ -71,12 +71,20 @@ export const boundsAreKept: readonly Rule<JobsView>[] = [
   ),
 ];
 
-/** A job that has lost two processes runs beside no other repeat, so that it takes none along. */
+/**
+ * A job that has lost two processes runs beside no other repeat, until another one is lost alone.
+ * Only a drill shows every loss: under faults, a claim may be lost before its run begins.
+ */
 export const suspectsRunAlone: Rule<JobsView> = ({ eras }) => {
-  const pairs = eras.flatMap(repeatsIn).filter(([run]) => hasCrashed(run));
+  const pairs = eras.flatMap(repeatsIn).filter(([run]) => run.declared.isDrill && hasCrashed(run));
   const repeats = pairs.map(([, next]) => next);
-  const suspects = pairs.flatMap(([run, next]) => (repeats.includes(run) ? next : []));
-  return first(suspects, (suspect) => {
+  const lostTwice = pairs.filter(([run]) => repeats.includes(run));
+  return first(lostTwice, ([lost, suspect]) => {
+    const isExplained = lostTwice.some(([, one]) => {
+      const isBetween = lost.token < one.token && one.token < suspect.token;
+      return isBetween && hasCrashed(one) && ![lost.program, suspect.program].includes(one.program);
+    });
+    if (isExplained) return undefined;
     const other = repeats.find((one) => {
       return one !== suspect && one.program === suspect.program && crowdIn([one, suspect], 1);
     });
@@ -85,7 +93,7 @@ export const suspectsRunAlone: Rule<JobsView> = ({ eras }) => {
   });
 };
 
-/** The jobs of a crashed process return together, and outlast a second crash that they share. */
+/** The jobs of a crashed process return together, and outlast further crashes that they share. */
 export const lostJobsReturn: Rule<JobsView> = ({ eras: [era] }) =>
   first(era!.named('inherited'), (inherited) => {
     const { program, ids } = inherited.value as Inherited;
@@ -155,7 +163,9 @@ export const attemptsAreCounted: Rule<JobsView> = ({ eras, runs }) => {
   });
   if (extra) return about(`${nameOf(extra)} began, of ${POLICY.attempts} attempts`, extra);
   return first(eras.flatMap(repeatsIn), ([run, next]) => {
-    const least = run.attempt + (mayBeDrained(run, next) ? 0 : 1);
+    // A last attempt is repeated if it was lost beside other repeats.
+    const mayBeSpared = run.attempt === POLICY.attempts && !run.isCalm;
+    const least = run.attempt + (mayBeSpared || mayBeDrained(run, next) ? 0 : 1);
     if (run.isCalm ? next.attempt === least : next.attempt >= least) return undefined;
     return about(`${nameOf(next)} followed ${nameOf(run)}`, run, next);
   });

@@ -1,4 +1,4 @@
-/** Functions under a list of locks, and under a semaphore whose callers have different limits. */
+/** Functions under a list of locks, and under one whose callers have different limits or none. */
 import type { HeldLocks } from '../../../src/client/index.ts';
 import type { Section } from '../../checkers/callers/records.ts';
 import { pick } from '../random-choice.ts';
@@ -7,7 +7,7 @@ import { OWN_TTL_MS } from './programs.ts';
 import type { RunningProgram } from './running-program.ts';
 
 const ACCOUNTS = ['account/a', 'account/b', 'account/c'];
-const LIMITS = [1, 2, 3];
+const LIMITS = [undefined, 1, 2, 3];
 const WORK_MS = 200;
 const WAIT_MS = 5_000;
 const MAX_REST_MS = 2_000;
@@ -16,7 +16,7 @@ const PAUSES = 0.03;
 
 interface Plan {
   readonly names: readonly string[];
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   readonly pauses?: boolean;
 }
 
@@ -59,7 +59,7 @@ export async function competeCalmly(running: RunningProgram): Promise<void> {
   const plans: Plan[] = [
     { names: ['calm/a', 'calm/b'] },
     { names: ['calm/b', 'calm/a'] },
-    ...[3, 3, 2, 1, 3].map((limit) => ({ names: ['calm/permits'], limit })),
+    ...[3, 3, 2, 1, 3, undefined, 3].map((limit) => ({ names: ['calm/permits'], limit })),
   ];
   const compete = async (plan: Plan): Promise<void> => {
     const output = await runSection(running, plan);

@@ -1,4 +1,5 @@
 /** Fixed scenarios of the workload `jobs`, for what random programs reach too seldom. */
+import type { RegistryClient } from '../../../src/client/registry-client.ts';
 import type { ProgramKind } from '../../checkers/callers/records.ts';
 import { NODE_PROGRESS_MS, POLICY, PROGRESS_MS } from '../../checkers/queues/records.ts';
 import type { Inherited, Served } from '../../checkers/queues/records.ts';
@@ -16,6 +17,8 @@ const ABANDONED_MS = 2_000;
 /** Less than any message takes. */
 const MOMENT_MS = 0.01;
 const TRACEPARENT = `00-${'a'.repeat(32)}-${'b'.repeat(16)}-01`;
+/** By then the other jobs of a shared loss are due as well as the newest. */
+const ALL_DUE_MS = 3_000;
 const KEEP_MS = 1_000;
 /** In a healed cluster, a drill waits this long for each step. It is more than the rules allow. */
 const STEP_MS = PROGRESS_MS + 1_000;
@@ -120,22 +123,44 @@ export async function loseVoter(service: Service, context: Context): Promise<num
   return victim.startedAt;
 }
 
-/** A client crashes while it runs three jobs, and so does the one that repeats them. */
-export async function crashTwice(service: Service, context: Context): Promise<void> {
+function isNoneRunning({ registry }: Context, queue: string): Promise<boolean> {
+  return (registry as RegistryClient).jobs.list({ queue, state: 'running' }).then(
+    (running) => running.length === 0,
+    () => false,
+  );
+}
+
+/**
+ * Four clients crash in turn. The first two run three jobs. The third runs one alone, which thus
+ * seems to be at fault. The fourth runs the last attempts of the others, and a fifth repeats those.
+ */
+export async function crashRepeatedly(service: Service, context: Context): Promise<void> {
   const start = (acts: 'calm' | 'lingering'): Promise<JobProgram> =>
     service.startOwn(context, 'client', [CROWD], { acts, isHasty: false });
   let jobs = await start('lingering');
-  const added = await Promise.all([1, 2, 3].map(() => addTo(jobs, CROWD, { forMs: POLL_MS })));
-  const ids = added.filter((id) => id !== undefined);
-  const allBegin = () => until(context, () => jobs.begun.length >= ids.length, STEP_MS);
-  await allBegin();
-  for (const acts of ['lingering', 'calm'] as const) {
+  const begin = (count: number) => until(context, () => jobs.begun.length >= count, STEP_MS);
+  const passOn = async (acts: 'calm' | 'lingering', ids: readonly string[]): Promise<void> => {
     jobs.running.exit();
+    // An earlier heir would begin one job alone, before the loss is explained.
+    await until(context, () => isNoneRunning(context, CROWD.name), STEP_MS);
     jobs = await start(acts);
-    await allBegin();
+    await begin(ids.length);
     const value: Inherited = { program: jobs.running.program.name, ids };
-    if (ids.length > 1) context.note('inherited', { value });
+    context.note('inherited', { value });
+  };
+  const addOne = () => addTo(jobs, CROWD, { forMs: POLL_MS });
+  const older = [await addOne(), await addOne()].filter((id) => id !== undefined);
+  const newest = await addOne();
+  const all = newest === undefined ? older : [...older, newest];
+  await begin(all.length);
+  const isComplete = all.length === 3;
+  if (isComplete) {
+    await passOn('lingering', all);
+    await passOn('lingering', [newest!]);
+    await context.pause(ALL_DUE_MS);
+    await passOn('lingering', older);
   }
+  await passOn('calm', isComplete ? older : all);
   await stop(jobs);
 }
 
@@ -160,6 +185,7 @@ export async function outlast(service: Service, context: Context): Promise<void>
     see(PATIENT, { act: 'threw' }),
     see(PATIENT, {}),
     outlastDeath(jobs),
+    retrySuperseded(jobs, 'added'),
     retrySuperseded(jobs, 'replaced'),
     retrySuperseded(jobs, 'discarded'),
     stopDuringClaim(jobs),
@@ -178,15 +204,15 @@ async function outlastDeath({ running, begun }: JobProgram): Promise<void> {
   await discard(running, key, DOOMED.name);
 }
 
-/** A dead letter is retried after its key was replaced or discarded. It must not run again. */
+/** A dead letter is retried after its key has got a newer state. It must not run again. */
 async function retrySuperseded(
   { running }: JobProgram,
-  key: 'replaced' | 'discarded',
+  key: 'added' | 'replaced' | 'discarded',
 ): Promise<void> {
   const { context, program } = running;
   const runToEnd = async (act: 'permanent' | 'returned'): Promise<string | undefined> => {
     const job = running.newId();
-    const options = { key, replace: true } as const;
+    const options = key === 'added' ? { key } : ({ key, replace: true } as const);
     const added = await add(running, DOOMED.name, { job, ...options }, { job, act }, options);
     if (added === undefined) return undefined;
     const hasEnded = async (): Promise<boolean> => {

@@ -29,7 +29,13 @@ function rowOf(queue: QueueDetails): Row {
   return [name, rule, ...texts, waiting, running, dead, workers, notes];
 }
 
-function jobRow({ id, state, due, attempt, worker, key, data, error, result }: FoundJob): Row {
+function stateOf({ state, isSuperseded }: FoundJob): string {
+  return isSuperseded ? `${state}, superseded` : state;
+}
+
+function jobRow(job: FoundJob): Row {
+  const { id, due, attempt, worker, key, data, error, result } = job;
+  const state = stateOf(job);
   return [id, state, isoText(due), attempt, worker, key, jsonText(data), error ?? jsonText(result)];
 }
 
@@ -71,8 +77,8 @@ function printJob(job: FoundJob): void {
   const { id, state, due, attempt: attempts, worker, key, rule, data, result, error, stack } = job;
   // oxfmt-ignore
   const fields = {
-    id, state: job.isOverdue ? `${state}, overdue` : state, due: isoText(due), attempts, worker,
-    key, rule: rule && `${rule.cron} ${rule.timeZone}`,
+    id, state: job.isOverdue ? `${state}, overdue` : stateOf(job), due: isoText(due),
+    attempts, worker, key, rule: rule && `${rule.cron} ${rule.timeZone}`,
     data: jsonText(data), result: jsonText(result), error, stack,
   };
   for (const [name, value] of Object.entries(fields)) {
@@ -113,7 +119,7 @@ const HELP = {
   retry: [
     'retried',
     'run dead or waiting jobs now, with their attempts reset',
-    'it is running, does not exist, another job has its key, or its key was replaced or discarded',
+    'it is running, does not exist, another job has its key, or it is superseded',
     'Only one job with the same `key` option can wait or run at a time',
   ],
   discard: [
@@ -193,7 +199,7 @@ export function addJobCommands(program: Command): void {
       'after',
       `
 Times are local. NOTE is "dormant" for a schedule that no running process declares. It is
-"withheld" while a job that has lost two processes waits five minutes longer, since one more loss
+"withheld" while a job that has lost two processes waits five minutes or more, since one more loss
 would cost the majority: start the missing voter, or a worker in a client. It also counts runs that
 are "overdue" after their default timeout, kept jobs that are "done", and "expired" dead letters.
 ${examples('holdfast jobs', 'holdfast jobs list mails --state dead', 'holdfast jobs run report')}`,

@@ -82,7 +82,7 @@ export interface WorkOptions<Data = unknown> {
   readonly drain?: Duration | undefined;
   /**
    * The job is a dead letter once this many processes were lost while they ran it; 2 by default.
-   * If the second one was repeating several lost jobs, each gets another run without the others.
+   * If the second one was repeating several lost jobs, each gets another run, even a last attempt.
    */
   readonly lostRuns?: number | undefined;
   /**
@@ -236,8 +236,8 @@ export interface Jobs {
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;
   /**
    * Makes a dead or waiting job due now, with all its attempts. Resolves to false if it runs, does
-   * not exist, or another job has its key, and for a dead letter whose key has since been replaced
-   * or discarded.
+   * not exist, or another job has its key, and for a dead letter whose key has since been replaced,
+   * discarded, or added with other data.
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**

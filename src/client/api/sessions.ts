@@ -44,8 +44,7 @@ export interface Session extends AsyncDisposable {
    * last `unlock` releases it.
    *
    * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`. Rejects
-   * with `lock-conflict` if the session is already in the queue with another mode or limit, or if
-   * the name would be both a semaphore and a plain lock.
+   * with `lock-conflict` if the session is already in the queue with another mode or limit.
    *
    * A lock also protects the key with its name. While the lock is held, only the exclusive holder,
    * or the holders of a semaphore's permits, can write the key. Under a shared lock no session can.

@@ -132,6 +132,7 @@ export interface HttpNode {
   throughLeader?(user: PageUser): Registry;
   /** The queues and schedules that this user may read. */
   queuesOf?(user: PageUser): readonly QueueDetails[];
+  mayReadQueue?(login: number, name: string): boolean;
   /** Closes the registry clients that `registryOf` and `throughLeader` have opened. */
   close?(): void;
 }

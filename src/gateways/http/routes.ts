@@ -50,7 +50,7 @@ function metrics({ node }: Call): Reply {
   return {
     status: 200,
     type: METRICS_CONTENT_TYPE,
-    body: formatMetrics(forGuests(node.metrics())),
+    body: formatMetrics(forGuests(node)),
   };
 }
 

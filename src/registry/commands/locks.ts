@@ -45,7 +45,7 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
 
 /**
  * Returns an error if the requested terms (mode, permits, lock-delay, limit) conflict with the
- * session's own entry in the lock's queue, or with the first entry.
+ * session's own entry in the lock's queue, or below level 7 with the first entry.
  */
 export function conflictOf(
   context: ExecutionContext,
@@ -71,19 +71,12 @@ export function conflictOf(
     );
   }
   // A session has one entry, which was admitted by its own limit.
-  const used = own !== undefined && isOtherLimit(own, first.terms) ? own : first.terms;
-  if (used.limit === terms.limit) return undefined;
-  const mayDiffer = own === undefined && supports(context.state.level, 'mixedLimits');
-  if (mayDiffer && isOtherLimit(used, terms)) return undefined;
+  const used = supports(context.state.level, 'mixedLimits') ? own : first.terms;
+  if (used === undefined || used.limit === terms.limit) return undefined;
   return registryError(
     'lock-conflict',
     `${show(name)} is in use as ${describe(used)}, not as ${describe(terms)}`,
   );
-}
-
-/** Whether both are terms of a semaphore, with different limits. */
-export function isOtherLimit(one: LockTerms, other: LockTerms): boolean {
-  return one.mode === 'semaphore' && other.mode === 'semaphore' && one.limit !== other.limit;
 }
 
 function describe({ mode, permits, limit }: LockTerms): string {

@@ -3,7 +3,6 @@ import { HoldfastError, supports } from '../../base/index.ts';
 import { CurrentAuthorizationState } from '../authorization/authorization-state.ts';
 import { authorize } from '../authorization/authorize.ts';
 import { permissionsForCommand } from '../authorization/command-permissions.ts';
-import { isOtherLimit } from '../commands/locks.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { levelForCommand } from '../schema/codec/command.ts';
 import type { RegistryCommand, RegistryError } from '../schema/types.ts';
@@ -52,7 +51,7 @@ export function unmetNeeds(
 function asksForOtherLimit({ store }: RegistryState, command: RegistryCommand): boolean {
   if (command.type !== 'lock') return false;
   const first = store.locks.queue(command.name)?.first;
-  return first !== undefined && isOtherLimit(first.terms, command.terms);
+  return first !== undefined && first.terms.limit !== command.terms.limit;
 }
 
 function denialOf(

@@ -195,6 +195,8 @@ export interface JobDetails<Data = unknown, State extends JobState | 'done' = Jo
   readonly rule?: RepeatRule | undefined;
   /** It still runs, although its default timeout has passed. */
   readonly isOverdue?: boolean | undefined;
+  /** It is a dead letter that cannot be retried, since its key has a newer state. */
+  readonly isSuperseded?: boolean | undefined;
   /** Pass this as `after` to continue the list after this job. */
   readonly cursor: string;
 }

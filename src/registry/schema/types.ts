@@ -36,8 +36,8 @@ export interface LockHolder {
 
 /**
  * How a lock is held: `exclusive` by one session; `shared` by any number of readers; `semaphore`, a
- * lock with a `limit`, by as many sessions as its permits allow. Exclusive and shared requests wait
- * in one queue. While any session is in the queue of a semaphore, the name stays a semaphore.
+ * lock with a `limit`, by as many sessions as its permits allow. All requests wait in one queue,
+ * and those that hold the lock together have the same mode.
  *
  * A held lock decides which session may write the key of the same name. Under an exclusive lock it
  * is the holder, and under a semaphore every holder of permits. Under a shared lock no session may

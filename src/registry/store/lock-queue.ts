@@ -104,10 +104,12 @@ export class LockQueue {
   }
 
   #isCompatibleWithHolders(terms: LockTerms): boolean {
-    if (this.granted.size === 0) return true;
-    if (terms.mode === 'shared') return this.first?.terms.mode === 'shared';
+    const held = this.first?.terms;
+    if (held === undefined) return true;
+    if (held.mode !== terms.mode) return false;
+    if (terms.mode === 'shared') return true;
     // A holder with a limit of 1 uses the semaphore as a mutex, and relies on being alone.
-    if (this.first?.terms.limit === 1) return false;
+    if (held.limit === 1) return false;
     return terms.mode === 'semaphore' && this.permits + terms.permits <= terms.limit;
   }
 

@@ -218,8 +218,13 @@ function jointLosses(log: Recorder): void {
   log.checkpoint();
   lose(log, b);
   log.time += 30_000;
-  const c = log.session();
-  for (let i = 0; i < 3; i++) end(log, c, claim(log, c, keeping({ attempts: 9 })), 'done');
+  const [c, d] = [log.session(), log.session()];
+  end(log, c, claim(log, c), 'done');
+  claim(log, c);
+  lose(log, c);
+  log.checkpoint();
+  log.time += 30_000;
+  end(log, d, claim(log, d), 'done');
 }
 
 /** A key is replaced or discarded between two dead letters. */

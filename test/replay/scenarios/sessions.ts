@@ -148,9 +148,9 @@ const permits = (count: number, limit = 3) =>
   lock('s', { mode: 'semaphore', permits: count, limit });
 
 function mixedLimits(log: Recorder): void {
-  const callers = [1, 2, 3, 4, 3].map((limit) => {
+  const callers = [1, 2, 3, 4, 0, 3].map((limit) => {
     const session = log.session();
-    const terms = { mode: 'semaphore', permits: 1, limit } as const;
+    const terms = limit === 0 ? {} : ({ mode: 'semaphore', permits: 1, limit } as const);
     log.each([lock('mixed', terms), lock('mixed', { ...terms, limit: 1 })], session);
     return session;
   });

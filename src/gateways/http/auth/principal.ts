@@ -20,7 +20,7 @@ export interface Principal extends PageUser, LoginAccess {
   readonly hasCookie: boolean;
 }
 
-const GUEST = 0;
+export const GUEST = 0;
 /** The error codes for a cookie that has ended or is damaged. */
 const ENDED: ReadonlySet<string> = new Set(['not-logged-in', 'invalid-argument']);
 const COOKIE_SECONDS = 12 * 3600;

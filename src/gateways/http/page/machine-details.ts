@@ -165,7 +165,7 @@ export class MachineDetails implements Details {
       const done = action === 'retry' ? 'runs again' : 'is discarded';
       const hasKey = this.#kind === 'queue' && action === 'retry';
       const failed = hasKey
-        ? 'was not retried. If it is still listed, its key is in use, or was replaced or discarded'
+        ? 'was not retried. If it is still listed, its key is in use, or it is superseded'
         : 'is no longer a dead letter';
       this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {

@@ -76,7 +76,8 @@ export async function queueView(
     const { id, data, due, key, rule, worker, attempt, error, stack, result } = job;
     const attempts = state === 'running' || state === 'done' ? attempt - 1 : attempt;
     const repeats = rule && `${rule.cron} ${rule.timeZone}`;
-    const facts = [key && `key ${key}`, repeats, worker, job.isOverdue && 'overdue'];
+    const notes = [job.isOverdue && 'overdue', job.isSuperseded && 'superseded'];
+    const facts = [key && `key ${key}`, repeats, worker, ...notes];
     const note = facts.filter(Boolean).join(', ') || undefined;
     const ending = { error, stack, result: textOf(result) || undefined };
     return { id, text: textOf(data), at: due, note, attempts, ...ending };
