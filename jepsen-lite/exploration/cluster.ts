@@ -171,7 +171,7 @@ export class Cluster {
     if (role === 'leader' && has(state, 'commands')) {
       this.#act(spend(state, 'commands'), { type: 'command', node }, 0, isBusy, visit);
     }
-    if (role === 'leader' && has(state, 'reads')) {
+    if (has(state, 'reads')) {
       const read = leftOf(state.left, 'reads');
       const past = this.#numberOf(withRead(this.#pasts.at(state.past), read));
       this.#act({ ...spend(state, 'reads'), past }, { type: 'read', node }, read, isBusy, visit);

@@ -2,6 +2,7 @@
 import type { Mutant } from './mutant.ts';
 
 const READS = 'src/raft/reads.js';
+const PAIR_IS_QUORUM = 'id === from ? 1 : 0)) === 1';
 const SESSION_CLOCK = 'src/client/time/session-clock.js';
 
 export const serviceMutants: readonly Mutant[] = [
@@ -21,6 +22,38 @@ export const serviceMutants: readonly Mutant[] = [
     file: READS,
     text: 'if (termHasCommitted(core, role))\n        role.reads.fresh.push(read);',
     replacement: 'if (role.rounds.round >= 0)\n        role.reads.fresh.push(read);',
+    explored: { timeouts: 1, commands: 1, reads: 1 },
+  },
+  {
+    id: 'read-learner',
+    breaks: 'the request of a learner or a removed node confirms its read, as if it were a voter',
+    foundBy: 'read-fresh',
+    file: READS,
+    text: PAIR_IS_QUORUM,
+    replacement: `${PAIR_IS_QUORUM} || !voters.includes(from)`,
+    workload: 'register',
+    explored: { nodes: 4, timeouts: 1, reads: 1, changes: 1, cuts: 1 },
+  },
+  {
+    id: 'read-five',
+    breaks: "a voter's request confirms its read although there are five voters",
+    foundBy: 'read-fresh',
+    file: READS,
+    text: PAIR_IS_QUORUM,
+    replacement: `${PAIR_IS_QUORUM} || voters.includes(from)`,
+    workload: 'register',
+    nodes: 5,
+    explored: { nodes: 5, timeouts: 1, reads: 1, cuts: 1, losses: 1 },
+  },
+  {
+    id: 'read-early',
+    breaks: "a voter's request confirms its read before an entry of the term is committed",
+    foundBy: 'read-fresh',
+    file: READS,
+    text: 'if (termHasCommitted(core, role))',
+    replacement: 'if (termHasCommitted(core, role) || confirmsItself(core, read))',
+    workload: 'register',
+    nodes: 3,
     explored: { timeouts: 1, commands: 1, reads: 1 },
   },
   {

@@ -67,7 +67,8 @@ export function rejectForwardedRead(core: Core, message: ReadIndexRequest): void
   completeRead(core, { from: message.from, context: message.context }, undefined);
 }
 
-function completeRead(core: Core, read: ReadOrigin, index: LogIndex | undefined): void {
+/** Gives a read its index, or rejects it if `index` is undefined. */
+export function completeRead(core: Core, read: ReadOrigin, index: LogIndex | undefined): void {
   const { context, from } = read;
   if (from !== undefined) {
     core.out.sendNow.push({
@@ -90,6 +91,24 @@ export function releaseEarlyReads(role: LeaderRole): void {
   if (role.reads.early.length === 0) return;
   role.reads.fresh.push(...role.reads.early);
   role.reads.early = [];
+}
+
+/**
+ * Whether a forwarded read needs no heartbeat round, because its sender and this leader are a
+ * quorum. Both were in this term after the read had begun, so no later leader was elected before
+ * it. `docs/internals/decisions/follower-reads.md` has the full argument.
+ */
+function confirmsItself(core: Core, { from }: ReadOrigin): boolean {
+  if (from === undefined) return false;
+  const { voters, outgoing } = core.membership;
+  return quorumValue(voters, outgoing, (id) => (id === core.id || id === from ? 1 : 0)) === 1;
+}
+
+/** Removes and returns the pending reads that need no heartbeat round. */
+export function takeConfirmedReads(core: Core, { reads }: LeaderRole): readonly ReadOrigin[] {
+  const confirmed = reads.fresh.filter((read) => confirmsItself(core, read));
+  if (confirmed.length > 0) reads.fresh = reads.fresh.filter((read) => !confirmsItself(core, read));
+  return confirmed;
 }
 
 /**
@@ -176,8 +195,8 @@ export function repeatForwardedRead(core: Core, role: FollowerRole): void {
 
 /**
  * Completes a forwarded read, and all reads forwarded before it. The response is valid however late
- * it arrives: the leader took its commit index, and had a majority confirm its leadership, after
- * these reads began. So the index covers every write that was acknowledged before them.
+ * it arrives: the leader took its commit index, and a majority was still in its term, after these
+ * reads began. So the index covers every write that was acknowledged before them.
  */
 export function handleReadIndexResponse(
   core: Core,

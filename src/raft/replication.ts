@@ -5,7 +5,13 @@ import type { Core } from './core.ts';
 import type { EntryBatch } from './entry.ts';
 import { NO_INDEX, batchOf, logIndex } from './entry.ts';
 import type { Progress } from './progress.ts';
-import { preferredFollowers, beginReadRound, noteReply } from './reads.ts';
+import {
+  preferredFollowers,
+  beginReadRound,
+  completeRead,
+  noteReply,
+  takeConfirmedReads,
+} from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import { requestSnapshotChunk, startSnapshot } from './snapshot-sending.ts';
 import { giveUpLeadership } from './leading.ts';
@@ -29,10 +35,11 @@ interface SharedBatch {
 }
 
 /**
- * Sends everything that became due since the last call: at most one heartbeat round, and the
- * pending entries of each follower.
+ * Sends everything that became due since the last call: at most one heartbeat round, the pending
+ * entries of each follower, and the read indexes that need no round.
  */
 export function flushLeader(core: Core, role: LeaderRole): void {
+  const confirmed = takeConfirmedReads(core, role);
   beginReadRound(core, role);
   if (role.announceRoundTo !== 'nobody') {
     const first = role.announceRoundTo === 'majority' ? preferredFollowers(core, role) : undefined;
@@ -48,6 +55,8 @@ export function flushLeader(core: Core, role: LeaderRole): void {
     const shared: SharedBatch = { from: NO_INDEX, batch: EMPTY_BATCH };
     for (const [id, progress] of role.progress) replicate(core, role, id, progress, shared);
   }
+  // A read waits for the append with its commit index, which could be held back if it came last.
+  for (const read of confirmed) completeRead(core, read, core.commitIndex);
   continueTransfer(core, role);
   // This leader's removal is committed, and the followers have now been sent the commit index.
   if (role.retiring && !core.snapshotUse.holdsLeadership) giveUpLeadership(core, role);

@@ -1,4 +1,4 @@
-/** Reads whose request to the leader, or its response, is lost or late. */
+/** Reads whose request to the leader, or its response, is lost, late or ignored. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, resultOf, type Instance } from './support/cluster.ts';
@@ -12,6 +12,10 @@ function delayMessages({ world }: Cluster, { transport }: Instance, delayMs: num
       transport.flush();
     });
   };
+}
+
+function hasSent({ transport }: Instance, type: string): boolean {
+  return transport.sent.some((message) => message.type === type);
 }
 
 for (const type of ['readIndexRequest', 'readIndexResponse']) {
@@ -43,4 +47,23 @@ test('[NODE-540] reads finish when a round trip takes three election timeouts', 
   const reads = cluster.running().map((one) => cluster.read(one, 'x', 'linearizable'));
   await cluster.settled(...reads);
   assert.deepEqual(reads.map(resultOf), ['1', '1', '1']);
+});
+
+test('[NODE-542] a wiped voter gets a read index once its store is recorded', async () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const leader = await cluster.startAll();
+  await cluster.write(leader, 'x');
+  const { id } = cluster.follower();
+  await cluster.wipe(id);
+  const wiped = cluster.start(id);
+  await cluster.leader();
+  const recorded = (): string => leader.node.status().membership!.members[id]!.storeId;
+  const lost = recorded();
+  const read = cluster.read(wiped, 'x', 'linearizable');
+  await cluster.world.until('it asks', () => hasSent(wiped, 'readIndexRequest'));
+  assert.notEqual(recorded(), cluster.status(id).storeId);
+  await cluster.world.until('the leader responds', () => hasSent(leader, 'readIndexResponse'));
+  assert.notEqual(recorded(), lost);
+  await cluster.settled(read);
+  assert.equal(resultOf(read), '1');
 });

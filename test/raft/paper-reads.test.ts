@@ -117,8 +117,8 @@ test('[RAFT-81] 6.4: a follower forwards a read to the leader and returns the re
   assert.deepEqual(core.reads, [{ type: 'ready', context: 7, index: 4 }]);
 });
 
-test('[RAFT-81] 6.4: a leader confirms a follower’s read before it responds', () => {
-  const core = settledLeader();
+test('[RAFT-81] 6.4: a leader of five confirms a follower’s read before it responds', () => {
+  const core = settledLeader(FIVE);
   const request: ReadIndexRequest = {
     type: 'readIndexRequest',
     from: 'c' as NodeId,
@@ -130,7 +130,7 @@ test('[RAFT-81] 6.4: a leader confirms a follower’s read before it responds', 
   const sent = core.takeAll();
   assert.equal(sent.filter(({ type }) => type === 'readIndexResponse').length, 0);
   const rounds = sent.map((message) => ('round' in message ? message.round : 0));
-  core.step(heartbeatResponse('b', 2, Math.max(...rounds)));
+  for (const id of ['b', 'd']) core.step(heartbeatResponse(id, 2, Math.max(...rounds)));
   const [response] = core.take('readIndexResponse');
   assert.deepEqual([response?.to, response?.context, response?.index], ['c', 9, 2]);
 });

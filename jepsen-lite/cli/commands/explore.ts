@@ -59,7 +59,7 @@ export function addExploreCommand(program: Command): void {
     )
     .option('--timeouts <number>', 'timeouts, at which a node campaigns or sends heartbeats')
     .option('--commands <number>', 'commands proposed to a leader')
-    .option('--reads <number>', 'linearizable reads sent to a leader')
+    .option('--reads <number>', 'linearizable reads sent to any node')
     .option('--crashes <number>', 'crashes, each with a restart')
     .option('--slow-writes <number>', 'slow disk writes; other writes complete immediately')
     .option('--cuts <number>', 'temporary partitions that isolate a node')

@@ -16,11 +16,13 @@ import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
 import { capped } from './heap-guard.ts';
 import { PeerAddresses } from './peer-addresses.ts';
 
-const REPLIES: ReadonlySet<PeerMessage['type']> = new Set([
+/** Responses, and the one request that counts towards a quorum: that for a read index. */
+const NEEDS_RECORDED_STORE: ReadonlySet<PeerMessage['type']> = new Set([
   'voteResponse',
   'preVoteResponse',
   'appendResponse',
   'heartbeatResponse',
+  'readIndexRequest',
   'readIndexResponse',
   'snapshotChunkResponse',
 ]);
@@ -274,7 +276,7 @@ export class Peers {
   }
 
   /**
-   * Whether a reply counts. A node that lost its disk has forgotten what it acknowledged and whom
+   * Whether a message counts. A node that lost its disk has forgotten what it acknowledged and whom
    * it voted for, so replies from another store than the one on record are ignored (dragonboat
    * #256). Otherwise an acknowledged write could be lost. Here entry 5 was committed by a and c:
    *
@@ -283,9 +285,10 @@ export class Peers {
    *     c   (empty)     was 1 2 3 4 5 before its disk was replaced
    *
    * If the vote of c counted, b would lead with two votes of three, and without entry 5.
+   * Likewise c has forgotten its term, so its request for a read could confirm a deposed leader.
    */
   counts(message: PeerMessage, peer: PeerIdentity): boolean {
-    return !REPLIES.has(message.type) || this.#isOnRecord(peer);
+    return !NEEDS_RECORDED_STORE.has(message.type) || this.#isOnRecord(peer);
   }
 
   /** Whether a connected member runs on another store than the one on record. */
