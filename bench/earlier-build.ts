@@ -42,6 +42,7 @@ function commitNamed(name: string): Release {
     return { version: commit.slice(0, SHORT_HASH), commit };
   } catch {
     const versions = RELEASES.map(({ version }) => version).join(', ');
-    throw usageError(`--compare ${name}: choose etcd, bullmq, release, ${versions} or a commit`);
+    const choices = `etcd, redis, bullmq, release, ${versions} or a commit`;
+    throw usageError(`--compare ${name}: choose ${choices}`);
   }
 }

@@ -21,6 +21,8 @@ export interface BenchOptions {
   readonly inFlight: readonly number[] | undefined;
   /** Whether to measure etcd in the same rounds. */
   readonly etcd: boolean;
+  /** Whether to measure Redis beside a service. */
+  readonly redis: boolean;
   /** Whether to measure BullMQ beside jobs and the footprint. */
   readonly bullMq: boolean;
   /** The release or commit to measure in the same rounds; `release` is the last one. */
@@ -60,6 +62,7 @@ export interface RawOptions {
 }
 
 const STORES: readonly DurableStore[] = ['sqlite', 'level', 'file'];
+const OTHER_SYSTEMS = new Set(['etcd', 'redis', 'bullmq']);
 const MAX_RUNS = 100;
 /** The largest number of calls that a client keeps in flight. */
 const MAX_IN_FLIGHT = 10_000;
@@ -69,7 +72,7 @@ const USUAL = { runs: '5', time: '3s' };
 const SUMMARY = { runs: '5', time: '1500ms' };
 /** The version of Node.js that the published figures come from. */
 const SUMMARY_NODE = '24';
-const SUMMARY_ROWS = 'put,get,cold,idle,large,kubernetes';
+const SUMMARY_ROWS = 'put,put-sqlite,put-level,get,cold,idle,large,kubernetes';
 const EARLIER_ROWS = 'put,get,locks,etcd-put';
 /** The families that can measure an earlier build. */
 const COMPARABLE_ROWS = [
@@ -84,6 +87,7 @@ const COMPARABLE_ROWS = [
   'etcd-get',
   'etcd-watch',
   'jobs',
+  'service',
 ];
 const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */
@@ -99,7 +103,7 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
   const usual = quick ? QUICK : summary ? SUMMARY : USUAL;
   const runMs = time(raw.time ?? usual.time);
   const peers = raw.compare?.split(',').map((name) => name.trim()) ?? [];
-  const [earlier, ...more] = peers.filter((name) => name !== 'etcd' && name !== 'bullmq');
+  const [earlier, ...more] = peers.filter((name) => !OTHER_SYSTEMS.has(name));
   if (more.length > 0) {
     throw usageError(`--compare ${raw.compare}: one run takes one release or commit`);
   }
@@ -123,6 +127,7 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
     stores: listOf('--store', raw.store ?? (isFileOnly ? 'file' : undefined), STORES),
     inFlight: raw.inFlight === undefined ? undefined : inFlight(raw.inFlight),
     etcd: peers.includes('etcd') || raw.etcd !== undefined || summary,
+    redis: peers.includes('redis'),
     bullMq: peers.includes('bullmq'),
     earlier,
     etcdPath: raw.etcd,

@@ -2,8 +2,8 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { CACHE } from './cached-packages.ts';
 
 const PACKAGE = `node-${process.platform}-${process.arch}`;
 
@@ -30,8 +30,7 @@ export function runsOn(version: string): boolean {
 
 /** Runs this program again on that version, with the same arguments. Returns its exit code. */
 export async function runAgainOn(version: string): Promise<number> {
-  const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'holdfast');
-  const home = installNode(version, join(cache, `node-${version}`));
+  const home = installNode(version, join(CACHE, `node-${version}`));
   const child = spawn(join(home, 'bin/node'), process.argv.slice(1), { stdio: 'inherit' });
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
   const [code] = await once(child, 'exit');

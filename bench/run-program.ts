@@ -1,5 +1,6 @@
 /** Runs a program of the suite in a separate process, and returns its output. */
-import { execFile } from 'node:child_process';
+import { execFile, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { canPin } from './measure/cores.ts';
 import { adopt } from './workspace.ts';
@@ -27,4 +28,14 @@ export async function runProgram<T>(
   adopt(running.child);
   const { stdout } = await running;
   return JSON.parse(stdout) as T;
+}
+
+/** Resolves to the next message of a forked program, and rejects if that ends first. */
+export async function responseOf<T>(child: ChildProcess): Promise<T> {
+  const ended = new AbortController();
+  const abort = (): void => ended.abort();
+  child.once('exit', abort);
+  const [response] = await once(child, 'message', { signal: ended.signal });
+  child.off('exit', abort);
+  return response;
 }

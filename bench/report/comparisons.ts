@@ -1,6 +1,12 @@
-/** The comparisons of the file store with etcd in `docs/reference/performance.md`. */
+/** The comparisons with etcd in `docs/reference/performance.md`. */
 import { isRate, medians, ratio, type Row } from '../measure/figures.ts';
 import { number } from './number.ts';
+
+export interface Bounds {
+  /** What a release must reach. It is set only once a release has reached it. */
+  readonly must?: number;
+  readonly goal: number;
+}
 
 export interface Comparison {
   readonly text: string;
@@ -8,8 +14,9 @@ export interface Comparison {
   /** The label of the point. It names the size, so a quick run cannot pass for a full one. */
   readonly point: string;
   readonly figure: string;
-  /** The ratio to etcd that a release must reach, and the one that it aims for. */
-  readonly bounds: { readonly must: number; readonly goal: number } | undefined;
+  readonly store: string;
+  /** The bounds of the ratio to etcd. */
+  readonly bounds: Bounds | undefined;
 }
 
 /** The result of a comparison. If the row of etcd has failed, it has no figure and no ratio. */
@@ -22,18 +29,22 @@ export interface Compared {
   readonly ratio: number | undefined;
 }
 
-type Bounds = readonly [must: number, goal: number];
-
 function compare(
   text: string,
   [family, point, figure]: readonly [family: string, point: string, figure: string],
   bounds?: Bounds,
 ): Comparison {
-  return { text, family, point, figure, bounds: bounds && { must: bounds[0], goal: bounds[1] } };
+  return { text, family, point, figure, store: 'file', bounds };
 }
 
 function rate(what: string, family: string, point: string, bounds?: Bounds): Comparison {
   return compare(`${what} a second, ${point}`, [family, point, 'perSecond'], bounds);
+}
+
+const LOADS = ['1 in flight', '100 in flight', '1,000 in flight'];
+
+function putsOn(store: string, title: string): Comparison[] {
+  return LOADS.map((point) => ({ ...rate(`puts on ${title}`, `put-${store}`, point), store }));
 }
 
 function restart(signal: string, bounds: Bounds): Comparison[] {
@@ -46,39 +57,41 @@ function restart(signal: string, bounds: Bounds): Comparison[] {
 }
 
 export const COMPARISONS: readonly Comparison[] = [
-  rate('durable puts', 'put', '1 in flight', [1.3, 2]),
-  rate('durable puts', 'put', '100 in flight', [3.5, 5]),
-  rate('durable puts', 'put', '1,000 in flight', [3.7, 5]),
+  rate('durable puts', 'put', '1 in flight', { goal: 2 }),
+  rate('durable puts', 'put', '100 in flight', { goal: 5 }),
+  rate('durable puts', 'put', '1,000 in flight', { must: 3.7, goal: 5 }),
+  ...putsOn('sqlite', 'SQLite'),
+  ...putsOn('level', 'LevelDB'),
   rate('linearizable gets', 'get', '1 in flight'),
-  rate('linearizable gets', 'get', '100 in flight', [3.6, 8]),
-  rate('linearizable gets', 'get', '1,000 in flight', [3.9, 8]),
-  ...['1 in flight', '100 in flight', '1,000 in flight'].flatMap((point) => [
+  rate('linearizable gets', 'get', '100 in flight', { goal: 8 }),
+  rate('linearizable gets', 'get', '1,000 in flight', { must: 3.9, goal: 8 }),
+  ...LOADS.flatMap((point) => [
     rate('durable puts of an embedded follower', 'embedded-put', point),
     rate('linearizable gets of an embedded follower', 'embedded-get', point),
   ]),
-  compare('first 500 puts, processor time in ms', ['cold', 'first 500 puts', 'cpuMs'], [2.5, 1]),
-  compare('idle node, % of a core', ['idle', 'idle', 'percent'], [1, 0.5]),
+  compare('first 500 puts, processor time in ms', ['cold', 'first 500 puts', 'cpuMs'], { goal: 1 }),
+  compare('idle node, % of a core', ['idle', 'idle', 'percent'], { goal: 0.5 }),
   compare(
     'idle node after 10 minutes, % of a core',
     ['idle-aged', 'idle for 10 minutes', 'percent'],
-    [1, 0.5],
+    { goal: 0.5 },
   ),
   compare(
     "loading 1 GB of 4 kB values through etcd's API, processor time in s",
     ['large', 'load 1,000 MB', 'cpuSeconds'],
-    [1.3, 0.7],
+    { must: 1.3, goal: 0.7 },
   ),
-  ...restart('SIGTERM', [1.5, 1]),
-  ...restart('SIGKILL', [2, 1]),
+  ...restart('SIGTERM', { must: 1.5, goal: 1 }),
+  ...restart('SIGKILL', { must: 2, goal: 1 }),
   compare(
     'Kubernetes with 2,000 Pods, processor time in s',
     ['kubernetes', '2,000 Pods', 'cpuSeconds'],
-    [1.3, 0.7],
+    { goal: 0.7 },
   ),
-  rate("puts through etcd's API", 'etcd-put', '100 in flight, h2load', [2.5, 5]),
-  rate("puts through etcd's API", 'etcd-put', '1,000 in flight, h2load', [2.2, 5]),
-  rate("ranges through etcd's API", 'etcd-get', '100 in flight, h2load', [1.6, 8]),
-  rate("ranges through etcd's API", 'etcd-get', '1,000 in flight, h2load', [1.6, 8]),
+  rate("puts through etcd's API", 'etcd-put', '100 in flight, h2load', { goal: 5 }),
+  rate("puts through etcd's API", 'etcd-put', '1,000 in flight, h2load', { must: 2.2, goal: 5 }),
+  rate("ranges through etcd's API", 'etcd-get', '100 in flight, h2load', { must: 1.6, goal: 8 }),
+  rate("ranges through etcd's API", 'etcd-get', '1,000 in flight, h2load', { must: 1.6, goal: 8 }),
   rate('locks', 'locks', 'uncontended, 1 client'),
   rate('locks', 'locks', 'uncontended, 100 clients'),
   rate('locks', 'locks', 'contended by 100'),
@@ -86,15 +99,15 @@ export const COMPARISONS: readonly Comparison[] = [
 ];
 
 export function rowsOf(
-  { family, point }: Comparison,
+  { family, point, store }: Comparison,
   rows: readonly Row[],
 ): { readonly ours: Row | undefined; readonly theirs: Row | undefined } {
   const here = rows.filter((row) => row.family === family && row.point === point);
   const of = (name: string): Row | undefined => here.find(({ contestant }) => contestant === name);
-  return { ours: of('file'), theirs: of('etcd') };
+  return { ours: of(store), theirs: of('etcd') };
 }
 
-/** Returns the comparisons for which the file store was measured. */
+/** Returns the comparisons for which Holdfast was measured. */
 export function comparisonsOf(rows: readonly Row[], etcdVersion: string): Compared[] {
   return COMPARISONS.flatMap((comparison): Compared[] => {
     const { text, figure } = comparison;

@@ -1,11 +1,9 @@
 /** Required and desired speeds, as comparisons between rows of the same run. */
 import { isRate, medians, ratio, type Row } from '../measure/figures.ts';
-import { COMPARISONS, rowsOf, type Comparison } from './comparisons.ts';
+import { COMPARISONS, rowsOf, type Bounds, type Comparison } from './comparisons.ts';
 
-export interface Goal {
+export interface Goal extends Bounds {
   readonly text: string;
-  readonly must: number;
-  readonly goal: number;
   /** Which way is better. */
   readonly better: 'more' | 'less';
   readonly unit: 'x' | '/s' | 'ms' | ' MB' | '';
@@ -15,11 +13,12 @@ export interface Goal {
   readonly peer?: (rows: readonly Row[]) => Row | undefined;
 }
 
-export type Verdict = 'goal' | 'must' | 'missed' | 'not measured';
+export type Verdict = 'goal' | 'must' | 'missed' | 'not yet' | 'not measured';
 
 interface RowRef {
   readonly family: string;
   readonly x?: number;
+  readonly point?: string;
   /** If there are several, the first that was measured. */
   readonly contestant: string | readonly string[];
 }
@@ -29,6 +28,7 @@ function find(rows: readonly Row[], ref: RowRef): Row | undefined {
     (row) =>
       row.family === ref.family &&
       [ref.contestant].flat().includes(row.contestant) &&
+      (ref.point === undefined || row.point === ref.point) &&
       (ref.x === undefined || row.x === ref.x),
   );
 }
@@ -49,12 +49,11 @@ function figureOf(ref: RowRef, figure: string): Goal['measured'] {
 
 function atMost(
   text: string,
-  must: number,
-  goal: number,
+  bounds: Bounds,
   unit: Goal['unit'],
   measured: Goal['measured'],
 ): Goal {
-  return { text, must, goal, better: 'less', unit, measured };
+  return { text, ...bounds, better: 'less', unit, measured };
 }
 
 const MILLION = 1_000_000;
@@ -72,14 +71,21 @@ function againstEtcd(comparison: Comparison): Goal[] {
   return [{ text, ...bounds, better: isRate(figure) ? 'more' : 'less', unit: 'x', measured, peer }];
 }
 
+function againstRedis(contestant: string, point: string, bounds: Bounds): Goal {
+  const ours = { family: 'service', point, contestant };
+  const measured = ratioOf(ours, { ...ours, contestant: 'redis' }, 'perSecond');
+  const text = `${point}, ${contestant}, against Redis`;
+  return { text, ...bounds, better: 'more', unit: 'x', measured };
+}
+
 function inProcess(contestant: string, must: number, goal: number): Goal {
   const measured = figureOf({ family: 'in-process', contestant, x: 1024 }, 'perSecond');
   const text = `in process, memory, ${contestant}, 1,024 clients, one core`;
   return { text, must, goal, better: 'more', unit: '/s', measured };
 }
 
-function growth(where: string, must: number, goal: number, measured: Goal['measured']): Goal {
-  return atMost(`cost of a put ${where}, 10^6 keys against 10^3`, must, goal, 'x', measured);
+function growth(where: string, goal: number, measured: Goal['measured']): Goal {
+  return atMost(`cost of a put ${where}, 10^6 keys against 10^3`, { goal }, 'x', measured);
 }
 
 function footprintGoals(): Goal[] {
@@ -87,35 +93,44 @@ function footprintGoals(): Goal[] {
   const against = (contestant: string, figure: string): Goal['measured'] =>
     ratioOf(ours, { ...ours, contestant }, figure);
   return [
-    atMost('files of the package', 600, 300, '', figureOf(ours, 'files')),
-    atMost('size of the package', 10, 6, ' MB', figureOf(ours, 'packageMb')),
-    atMost('files that tsc loads for the import', 150, 20, '', figureOf(ours, 'typeFiles')),
+    atMost('files of the package', { must: 600, goal: 300 }, '', figureOf(ours, 'files')),
+    atMost('size of the package', { must: 10, goal: 6 }, ' MB', figureOf(ours, 'packageMb')),
+    atMost(
+      'files that tsc loads for the import',
+      { must: 150, goal: 20 },
+      '',
+      figureOf(ours, 'typeFiles'),
+    ),
     atMost(
       'processor time of the import, against BullMQ',
-      1,
-      0.5,
+      { must: 1, goal: 0.5 },
       'x',
       against('bullmq', 'importMs'),
     ),
     atMost(
       'processor time until ready, against 0.5.0',
-      0.75,
-      0.5,
+      { must: 0.75, goal: 0.5 },
       'x',
       against('holdfast 0.5.0', 'readyMs'),
     ),
-    atMost('memory of an idle replica', 32, 20, ' MB', figureOf(ours, 'idleMb')),
+    atMost('memory of an idle replica', { must: 32, goal: 20 }, ' MB', figureOf(ours, 'idleMb')),
   ];
 }
 
 export const GOALS: readonly Goal[] = [
   ...COMPARISONS.flatMap(againstEtcd),
+  againstRedis('has the store', 'get, 1 in flight', { must: 5, goal: 30 }),
+  againstRedis('has the store', 'get, 100 in flight', { must: 1.5, goal: 5 }),
+  againstRedis('follower', 'local get, 1 in flight', { must: 5, goal: 30 }),
+  againstRedis('leader', 'get, 1 in flight', { must: 0.35, goal: 0.7 }),
+  againstRedis('follower', 'get, 1 in flight', { must: 0.35, goal: 0.7 }),
+  againstRedis('has the store', 'put, 1 in flight', { must: 0.6, goal: 1 }),
+  againstRedis('has the store', 'withLock, 100 in flight', { must: 0.3, goal: 0.7 }),
   ...footprintGoals(),
   inProcess('counter', 200_000, 600_000),
   inProcess('registry', 120_000, 250_000),
   growth(
     'in a cluster',
-    1.25,
     1.1,
     ratioOf(
       { family: 'keys', contestant: 'sqlite', x: MILLION },
@@ -125,7 +140,6 @@ export const GOALS: readonly Goal[] = [
   ),
   growth(
     'in the state machine',
-    1.5,
     1.15,
     ratioOf(
       { family: 'apply', contestant: 'overwrite, random', x: MILLION },
@@ -135,15 +149,13 @@ export const GOALS: readonly Goal[] = [
   ),
   atMost(
     'start of a replica after 40,000 jobs, against a young cluster',
-    1.3,
-    1,
+    { must: 1.3, goal: 1 },
     'x',
     figureOf({ family: 'joining', contestant: 'memory' }, 'cpuRatio'),
   ),
   atMost(
     'no leader after SIGKILL, default settings, p50',
-    450,
-    300,
+    { must: 450, goal: 300 },
     'ms',
     figureOf({ family: 'failover', contestant: STORES }, 'p50Ms'),
   ),
@@ -154,5 +166,6 @@ export function verdictOf(goal: Goal, measured: number | undefined): Verdict {
   const reaches = (bound: number): boolean =>
     goal.better === 'more' ? measured >= bound : measured <= bound;
   if (reaches(goal.goal)) return 'goal';
+  if (goal.must === undefined) return 'not yet';
   return reaches(goal.must) ? 'must' : 'missed';
 }

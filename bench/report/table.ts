@@ -58,12 +58,17 @@ export function goalCells(goal: Goal, rows: readonly Row[]): string[] {
   return [text, show(measured), show(goal.must), show(goal.goal), verdictOf(goal, measured)];
 }
 
-/** Includes only goals whose rows were measured; empty if there are none. */
+/** Lists what a release must reach, and then the other goals. Both only if they were measured. */
 export function goalTable(rows: readonly Row[]): string {
   const known = GOALS.filter((goal) => goal.measured(rows) !== undefined);
-  if (known.length === 0) return '';
-  const lines = known.map((goal) => goalCells(goal, rows));
-  return aligned([['', 'measured', 'must', 'goal', 'reached'], ...lines], 1);
+  const section = (title: string, goals: readonly Goal[]): string[] => {
+    if (goals.length === 0) return [];
+    const lines = goals.map((goal) => goalCells(goal, rows));
+    return [aligned([[title, 'measured', 'must', 'goal', 'reached'], ...lines], 1)];
+  };
+  const required = known.filter(({ must }) => must !== undefined);
+  const others = known.filter(({ must }) => must === undefined);
+  return [...section('required of a release', required), ...section('goals', others)].join('\n');
 }
 
 export function changeTable(version: string, changes: readonly Change[]): string {

@@ -17,9 +17,10 @@ import { joining } from './joining.ts';
 import { apply, keys, memory } from './keys.ts';
 import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
-import { apart, get, mixed, put, transaction, ttls, values, weakerGets } from './loads.ts';
+import { apart, get, mixed, put, putsOn, transaction, ttls, values, weakerGets } from './loads.ts';
 import { locks, withLock } from './locks.ts';
 import { recovery } from './recovery.ts';
+import { service } from './service.ts';
 import { sessions } from './sessions.ts';
 import { slowDisk } from './slow-disk.ts';
 import { longestCalls, snapshots } from './steps.ts';
@@ -29,10 +30,13 @@ import { watches } from './watches.ts';
 
 export const FAMILIES: readonly Family[] = [
   put,
+  putsOn('sqlite'),
+  putsOn('level'),
   apart,
   get,
   embeddedPuts,
   embeddedGets,
+  service,
   locks,
   withLock,
   cold,

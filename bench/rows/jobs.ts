@@ -1,6 +1,5 @@
 /** Measures the processor time of jobs, in all processes together. */
-import { execFile, fork, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile, fork, type ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -11,12 +10,13 @@ import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/rounds.ts';
 import { cpuMsOfAll } from '../measure/usage.ts';
 import { measured } from '../package.ts';
+import { startRedis } from '../peers/redis.ts';
+import { responseOf } from '../run-program.ts';
 import { adopt, end, makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { contest, nameOfEarlier, rehearse, type Bench, type Family } from './family.ts';
 
 const PROGRAM = fileURLToPath(new URL('../jobs/process.js', import.meta.url));
 const PROCESSES = 3;
-const REDIS = ['--bind', '127.0.0.1', '--appendonly', 'yes', '--appendfsync', 'always'];
 const BACKLOGS = [10_000, 100_000];
 const IDLE = { settleMs: 15_000, windowMs: 4_000 };
 
@@ -27,24 +27,11 @@ interface JobsPoint extends Point {
   readonly waiting: number;
 }
 
-/** Installs BullMQ into `directory`, and starts Debian's `redis-server` with its data there. */
-async function startRedis(directory: string, port: number): Promise<ChildProcess> {
+/** Installs BullMQ into `directory`, and starts Redis with its data there. */
+async function startBullMq(directory: string, port: number): Promise<ChildProcess> {
   const execute = promisify(execFile);
-  await execute('redis-server', ['--version']).catch(() => {
-    throw new Error('there is no redis-server: install the Debian package of that name');
-  });
   await execute('npm', ['install', '--prefix', directory, '--ignore-scripts', 'bullmq', 'ioredis']);
-  const flags = [...REDIS, '--save', '', '--port', String(port), '--dir', directory];
-  return adopt(spawn('redis-server', flags, { stdio: 'ignore' }));
-}
-
-async function responseOf(child: ChildProcess): Promise<number> {
-  const ended = new AbortController();
-  const abort = (): void => ended.abort();
-  child.once('exit', abort);
-  const [done] = await once(child, 'message', { signal: ended.signal });
-  child.off('exit', abort);
-  return done;
+  return startRedis(directory, port);
 }
 
 async function start(
@@ -56,7 +43,7 @@ async function start(
   const directory = await makeWorkspace();
   const ports = await freePorts(PROCESSES);
   const addresses = ports.map((port) => `127.0.0.1:${port}`);
-  const servers = system === 'bullmq' ? [await startRedis(directory, ports[0]!)] : [];
+  const servers = system === 'bullmq' ? [await startBullMq(directory, ports[0]!)] : [];
   const children = ports.map((_, number) => {
     const spec: JobsSpec = { system, addresses, number, directory, library };
     return adopt(fork(PROGRAM, [JSON.stringify(spec)]));
@@ -68,7 +55,7 @@ async function start(
   const ask = async (count: number, action: JobsRequest['action']): Promise<number> => {
     const request: JobsRequest = { count: count / PROCESSES, action };
     const all = await Promise.all(
-      children.map((child) => (child.send(request), responseOf(child))),
+      children.map((child) => (child.send(request), responseOf<number>(child))),
     );
     return all.reduce((sum, one) => sum + one);
   };

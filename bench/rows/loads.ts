@@ -113,6 +113,21 @@ export const put: Family = {
     ]),
 };
 
+/** Puts on one store alone, since the idle nodes of other stores would take processor time. */
+export function putsOn(store: DurableStore): Family {
+  const name = `put-${store}`;
+  return {
+    ...common,
+    name,
+    about: `durable puts of 256 B, three nodes with the store ${store}`,
+    run: (bench) =>
+      contestOfLoads(bench, name, inFlightPoints(bench, FEWER_IN_FLIGHT), [
+        ours(bench, store, { store, nodes: NODES }, { operation: 'put' }),
+        ...etcd(bench, ETCD_PUT),
+      ]),
+  };
+}
+
 export const apart: Family = {
   ...common,
   name: 'apart',

@@ -48,10 +48,11 @@ test('without options everything runs five times; --quick runs less', () => {
 });
 
 test('--summary compares the file store with etcd, and --rows narrows it', () => {
-  const all = ['put', 'get', 'locks', 'cold', 'idle', 'large', 'kubernetes'];
+  const puts = ['put', 'put-sqlite', 'put-level'];
+  const all = [...puts, 'get', 'locks', 'cold', 'idle', 'large', 'kubernetes'];
   const summary = parseOptions({ summary: true }, all);
   assert.deepEqual([summary.etcd, summary.stores, summary.runs], [true, ['file'], 5]);
-  assert.deepEqual(summary.rows, ['put', 'get', 'cold', 'idle', 'large', 'kubernetes']);
+  assert.deepEqual(summary.rows, [...puts, 'get', 'cold', 'idle', 'large', 'kubernetes']);
   assert.deepEqual(parseOptions({ summary: true, rows: 'locks' }, all).rows, ['locks']);
 });
 
@@ -75,9 +76,14 @@ test('--compare takes a release beside etcd, and names what it takes', () => {
   assert.deepEqual([earlier, etcd, stores], ['release', true, ['file']]);
   assert.deepEqual(rows, ['put', 'get', 'locks', 'etcd-put']);
   for (const name of ['consul', '', '--all']) {
-    const choices = /choose etcd, bullmq, release, 0\.1\.0, .* or a commit$/;
+    const choices = /choose etcd, redis, bullmq, release, 0\.1\.0, .* or a commit$/;
     assert.throws(() => earlierBuild(name), choices);
   }
+});
+
+test('--compare takes Redis beside a release', () => {
+  const { redis, earlier } = parseOptions({ rows: 'service', compare: 'redis,0.6.0' }, ['service']);
+  assert.deepEqual([redis, earlier], [true, '0.6.0']);
 });
 
 test('--compare rejects a row that cannot measure an earlier build', () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Figures, Row } from '../../bench/measure/figures.ts';
 import { changesSince } from '../../bench/report/against-earlier.ts';
+import { redisTable } from '../../bench/report/against-redis.ts';
 import { COMPARISONS, comparisonsOf, comparisonTable } from '../../bench/report/comparisons.ts';
 import { GOALS, verdictOf } from '../../bench/report/goals.ts';
 import { page } from '../../bench/report/page.ts';
@@ -54,7 +55,7 @@ test('a row of the table shows its medians, and the factors to peer and limit', 
 
 test('goals are checked by the measured rows, and goals without rows are left out', () => {
   const table = goalTable(ROWS);
-  assert.match(table, /100 in flight, against etcd 3\.5\.30 +4\.00x +3\.50x +5\.00x +must/);
+  assert.match(table, /100 in flight, against etcd 3\.5\.30 +4\.00x +- +5\.00x +not yet/);
   assert.equal(table.trimEnd().split('\n').length, 2);
   assert.equal(goalTable([]), '');
 });
@@ -74,12 +75,38 @@ test('the comparisons show who is ahead, and no ratio where etcd has failed', ()
     '| durable puts a second, 100 in flight | 40,000 | 10,000 | 4.0x | Holdfast |',
     '| idle node, % of a core | 2.25 | 0.90 | 2.5x | etcd |',
   ]);
-  assert.match(goalTable(rows), /idle node.* 2\.50x +1\.00x +0\.50x +missed/);
+  assert.match(goalTable(rows), /idle node.* 2\.50x +- +0\.50x +not yet/);
+});
+
+function rates(family: string, point: string, byName: Figures): Row[] {
+  return Object.entries(byName).map(([contestant, perSecond]) => {
+    return { family, point, x: undefined, contestant, runs: [{ perSecond }] };
+  });
+}
+
+test('required ratios are listed apart from goals, and only they can be missed', () => {
+  const rows = [...ROWS, ...rates('put', '1,000 in flight', { file: 2, etcd: 1 })];
+  const [required, goals] = goalTable(rows).split('\n\n');
+  assert.match(required!, /^required of a release .*\n.*1,000 in flight.* 3\.70x +5\.00x +missed$/);
+  assert.match(goals!, /^goals .*\n.* 100 in flight.* not yet\n$/);
+});
+
+test('the comparisons show puts on another store', () => {
+  const rows = rates('put-level', '1 in flight', { level: 3, etcd: 2 });
+  assert.match(comparisonTable(comparisonsOf(rows, '3')), /on LevelDB.* 1 in flight .* 1\.5x /);
+});
+
+test('a service is shown as ratios to Redis, with those of the earlier release', () => {
+  const rows = rates('service', 'get', { redis: 1000, leader: 2000, 'leader 0.6.0': 250 });
+  const line = (earlier?: string): string => redisTable(rows, earlier).split('\n')[2]!;
+  assert.equal(line(), '| get | 1,000 | failed | failed | 2.0x | failed |');
+  assert.match(line('0.6.0'), /\| 2\.0x \(0\.25x\) \|/);
+  assert.equal(redisTable(ROWS, undefined), '');
 });
 
 test('less is better for some goals', () => {
   const failover = GOALS.find(({ unit, better }) => unit === 'ms' && better === 'less');
-  assert.ok(failover !== undefined);
+  assert.ok(failover?.must !== undefined);
   assert.equal(verdictOf(failover, failover.goal), 'goal');
   assert.equal(verdictOf(failover, failover.must), 'must');
   assert.equal(verdictOf(failover, failover.must + 1), 'missed');
@@ -108,6 +135,10 @@ function allRows(): Row[] {
     'holdfast',
     'holdfast 0.5.0',
     'bullmq',
+    'redis',
+    'has the store',
+    'leader',
+    'follower',
     'counter',
     'registry',
     'overwrite, random',
@@ -117,6 +148,10 @@ function allRows(): Row[] {
     const refs = [
       ...[1000, 1024, 1_000_000].map((x) => ({ x, point: `${x}` })),
       ...COMPARISONS.map(({ point }) => ({ x: undefined, point })),
+      ...['put, 1', 'get, 1', 'get, 100', 'local get, 1', 'withLock, 100'].map((load) => ({
+        x: undefined,
+        point: `${load} in flight`,
+      })),
     ];
     return contestants.flatMap((contestant) =>
       refs.map((ref) => ({ family: name, ...ref, contestant, runs })),

@@ -1,0 +1,70 @@
+/** A process that calls `Holdfast.service` or Redis on request: `node process.js JSON`. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { createRequire } from 'node:module';
+import { pathToFileURL } from 'node:url';
+import type * as Library from '../../src/index.ts';
+import type { ServiceCall, ServiceRequest, ServiceSpec, Turn } from './spec.ts';
+
+const VALUE = 'v'.repeat(256);
+const LOCK_TTL_MS = 10_000;
+const RELEASE = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
+
+interface System extends Record<ServiceCall, (key: string) => Promise<unknown>> {
+  role(): string;
+}
+
+async function ofHoldfast(library: string): Promise<System> {
+  const { Holdfast }: typeof Library = await import(pathToFileURL(library).href);
+  const service = Holdfast.service('bench');
+  await service.start();
+  const { registry } = service;
+  return {
+    role: () => service.status().node?.role ?? 'client',
+    put: (key) => registry.put(key, VALUE),
+    get: (key) => registry.get(key),
+    'local get': (key) => registry.get(key, { consistency: 'local' }),
+    withLock: (key) => registry.withLock(`lock/${key}`, async () => undefined),
+  };
+}
+
+function ofRedis(library: string, port: number): System {
+  const { Redis } = createRequire(import.meta.url)(library);
+  const client = new Redis({ host: '127.0.0.1', port, enableAutoPipelining: true });
+  client.defineCommand('release', { numberOfKeys: 1, lua: RELEASE });
+  return {
+    role: () => 'client',
+    put: (key) => client.set(key, VALUE),
+    get: (key) => client.get(key),
+    'local get': (key) => client.get(key),
+    async withLock(key) {
+      const holder = randomUUID();
+      assert.ok(await client.set(`lock/${key}`, holder, 'PX', LOCK_TTL_MS, 'NX'));
+      await client.release(`lock/${key}`, holder);
+    },
+  };
+}
+
+const spec: ServiceSpec = JSON.parse(process.argv[2] ?? '');
+const system =
+  spec.system === 'redis' ? ofRedis(spec.library, spec.port) : await ofHoldfast(spec.library);
+
+async function responseTo(request: ServiceRequest): Promise<Turn | string> {
+  if (request === 'role') return system.role();
+  const call = system[request.call];
+  const keys = Array.from({ length: request.inFlight }, (_, worker) => `key/${worker}`);
+  const beganMs = performance.now();
+  let calls = 0;
+  // A turn is short, so the calls that outlast it count too, with their time.
+  const lane = async (key: string): Promise<void> => {
+    for (; performance.now() - beganMs < request.measureMs; calls++) await call(key);
+  };
+  await Promise.all(keys.map(lane));
+  return { calls, tookMs: performance.now() - beganMs };
+}
+
+process.on('message', (request: ServiceRequest) => {
+  void responseTo(request).then((response) => process.send!(response));
+});
+process.on('disconnect', () => process.exit());
+process.send!('ready');
