@@ -1,5 +1,6 @@
 /** What `withLock` and held locks send, and what they still notice. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
 import { decodeCommand, decodeResult, encodeCommand } from '../../src/registry/index.ts';
 import type { FencingToken, SessionId } from '../../src/registry/schema/index.ts';
@@ -54,6 +55,40 @@ test('[LOCK-321] the release reports a loss that no event has, and ends the sess
     assert.deepEqual([error.code, error.outcome], [code, 'unknown']);
     await time.advance(100);
     assert.equal(await time.until(registry.session(held.session)), undefined);
+  }
+});
+
+test('[LOCK-321] only a short function that ignores its signal goes unwatched', async () => {
+  for (const [level, readsSignal, forMs, expected] of [
+    [6, false, 40, 0],
+    [6, false, 80, 1],
+    [6, true, 40, 1],
+    [5, false, 40, 1],
+  ] as const) {
+    const { time, cluster, registry } = await recorded(level);
+    let watches = 0;
+    cluster.fateOf = ({ type }) => {
+      if (type === 'watch') watches++;
+      return { type: 'served' };
+    };
+    const done = registry.withLock('k', async (lock) => {
+      if (readsSignal) assert.ok({ ...lock }.signal instanceof AbortSignal);
+      await new Promise<void>((resolve) => time.setTimer(forMs, resolve));
+    });
+    await time.until(done);
+    assert.equal(watches, expected, `level ${level}, signal ${readsSignal}, ${forMs} ms`);
+  }
+});
+
+test('[LOCK-321] withLock reports a break if its signal is read late, or never', async () => {
+  for (const readsSignal of [false, true]) {
+    const { time, registry, another } = await recorded();
+    const done = registry.withLock('k', async (lock) => {
+      await another().breakLock('k', lock.token, 'test');
+      if (readsSignal && !lock.signal.aborted) await once(lock.signal, 'abort');
+    });
+    const error = await time.until(failure(done));
+    assert.deepEqual([error.code, error.outcome], ['not-held', 'unknown']);
   }
 });
 

@@ -22,3 +22,12 @@ export function addCaller(error: unknown): never {
   }
   throw error;
 }
+
+/** Creates an error without a stack trace, which is most of its cost. */
+export function withoutStack<E extends Error>(create: () => E): E {
+  const { stackTraceLimit } = Error;
+  Reflect.set(Error, 'stackTraceLimit', 0);
+  const error = create();
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  return error;
+}

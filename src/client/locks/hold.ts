@@ -59,6 +59,12 @@ export class Hold implements Lock {
     return this.#controller.signal;
   }
 
+  /** The reason of `signal`. While the lock lasts, reading it creates no signal and no watch. */
+  get lossError(): HoldfastError | undefined {
+    if (this.#loss === undefined) this.#entry.check();
+    return this.#loss === undefined ? undefined : this.signal.reason;
+  }
+
   /** Whether `unlock` has been called, and has not failed. */
   get isEnded(): boolean {
     return this.#released !== undefined;
@@ -133,7 +139,7 @@ export class Hold implements Lock {
       await closing;
     } catch (error) {
       if (isOver(error)) throw error;
-      this.#lose(entry.home.opened!.signal.reason as HoldfastError);
+      this.#lose(entry.home.opened!.endError!);
       throw asUnknown(error);
     }
   }
@@ -141,7 +147,7 @@ export class Hold implements Lock {
   #lose(loss: Loss): void {
     this.#loss ??= loss;
     if (this.#controller === undefined) return;
-    const isOfSession = loss === this.#entry.home.opened?.signal.reason;
+    const isOfSession = loss === this.#entry.home.opened?.endError;
     abortDetached(this.#controller, (isOfSession ? sessionLost : errorOf)(loss, this.name));
   }
 }

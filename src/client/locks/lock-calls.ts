@@ -93,10 +93,10 @@ export class LockCalls {
     }
     const held = list.held(holds);
     const mayBegin = functions.admits(waiting) || origin.outer.some(({ isEnded }) => !isEnded);
-    if (held.signal.aborted || !mayBegin) {
-      const reason: unknown = held.signal.reason ?? registryClosed();
+    const loss = holds.find(({ lossError }) => lossError !== undefined)?.lossError;
+    if (loss !== undefined || !mayBegin) {
       await this.#giveUp(holds);
-      throw reason;
+      throw loss ?? registryClosed();
     }
     const call = (): Promise<T> => body(held as Parameters<typeof body>[0]);
     const begunAtMs = environment.now();
@@ -167,7 +167,7 @@ export class LockCalls {
     const { environment } = this.#calls;
     const { cleanup, closing } = this.#locks;
     const deadline = { deadlineMs: environment.now() + RELEASE_MS, signal: closing.signal };
-    let loss = hold.signal.reason as HoldfastError | undefined;
+    let loss = hold.lossError;
     if (wasBlocked && loss === undefined && !hold.isProvedByRelease) {
       loss = await cleanup.readLoss(hold.entry.place(hold.token), deadline);
     }

@@ -1,5 +1,6 @@
 /** The errors that report the loss of a lock. */
 import { HoldfastError, messageOf } from '../../base/index.ts';
+import { withoutStack } from '../calls/caller-trace.ts';
 import { isGone } from '../sessions/client-session.ts';
 import type { Loss } from './entry.ts';
 
@@ -17,11 +18,7 @@ export function errorOf(loss: Loss, name: string): HoldfastError {
 export function sessionLost(why: unknown, name: string): HoldfastError {
   const message = `the session of lock '${name}' has ended: ${messageOf(why)}`;
   // A session may end with thousands of locks, whose stack traces would take most of that time.
-  const { stackTraceLimit } = Error;
-  Reflect.set(Error, 'stackTraceLimit', 0);
-  const error = new HoldfastError('session-expired', message, { cause: why });
-  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
-  return error;
+  return withoutStack(() => new HoldfastError('session-expired', message, { cause: why }));
 }
 
 export function unwatchable(cause: unknown, name: string): HoldfastError {

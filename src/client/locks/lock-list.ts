@@ -28,9 +28,29 @@ export function lockList(given: Key | readonly Key[]): LockList {
   return { names: [...new Set(names)].toSorted(), held: (holds) => heldLocks(names, holds) };
 }
 
+const HOLD = Symbol('hold');
+/** All locks share this getter, so that they also share their hidden class in V8. */
+const LAZY_SIGNAL: PropertyDescriptor = {
+  get(this: { readonly [HOLD]: Hold }): AbortSignal {
+    return this[HOLD].signal;
+  },
+  enumerable: true,
+  configurable: true,
+};
+
+/**
+ * A short function that never reads its signal needs no watch, if the release shows whether the
+ * lock has lasted. The signal is an own property, for `{ ...lock }`.
+ */
 function heldLock(holds: readonly Hold[]): HeldLock {
-  const { name, session, token, signal } = holds[0]!;
-  return { name, session, token, signal };
+  const hold = holds[0]!;
+  const { name, session, token } = hold;
+  if (!hold.closesSession || !hold.isProvedByRelease) {
+    return { name, session, token, signal: hold.signal };
+  }
+  const held: Partial<HeldLock> = { name, session, token };
+  Object.defineProperty(held, HOLD, { value: hold });
+  return Object.defineProperty(held, 'signal', LAZY_SIGNAL) as HeldLock;
 }
 
 function heldLocks(names: readonly ByteString[], holds: readonly Hold[]): HeldLocks {

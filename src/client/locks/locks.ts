@@ -1,5 +1,5 @@
 /** The driver: it keeps the state of each queue entry, feeds it events, and runs the effects. */
-import { type HoldfastError, supports } from '../../base/index.ts';
+import { supports } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { onAbort } from '../../system/index.ts';
 import type { CallOptions } from '../api/common.ts';
@@ -29,6 +29,8 @@ export class Caller {
   onLoss?: ((loss: Loss) => void) | undefined;
   /** Set only for a call of `lock`, whose hold `unlock(name)` may end. */
   handle?: LockRef | undefined;
+  /** Counts the functions of `withLock` from 1, in the order in which they began. */
+  functionNumber?: number;
 }
 
 /** The queue entries of one client. */
@@ -103,7 +105,7 @@ export class SessionLocks {
     this.opened = acting instanceof ClientSession ? acting : undefined;
     locks.sessions.set(this.id, this);
     if (this.opened?.isOwn === true) locks.own.add(this);
-    onAbort(this.opened?.signal, () => {
+    onAbort(this.opened?.ended, () => {
       for (const entry of Array.from(this.entries)) entry.check();
       this.dropIfUnused();
     });
@@ -195,7 +197,7 @@ export class EntryDriver {
   check(): void {
     const { opened, endsAs } = this.home;
     this.deadline?.check();
-    const reason = opened?.signal.reason as HoldfastError | undefined;
+    const reason = opened?.endError;
     if (reason && this.state.life !== endsAs) this.feed({ type: 'over', life: endsAs, reason });
   }
 

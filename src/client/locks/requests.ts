@@ -58,7 +58,7 @@ export class Attempt {
     const text = (): string => `waiting for lock '${textOf(entry.name)}' was aborted by its signal`;
     this.#end
       .onAbortOf(locks.closing.signal, registryClosed)
-      .onAbortOf(opened?.signal, () => sessionLost(opened!.signal.reason, textOf(entry.name)))
+      .onAbortOf(opened?.ended, () => sessionLost(opened!.endError, textOf(entry.name)))
       .onAbortOf(signal, () => new HoldfastError('aborted', text()));
   }
 

@@ -5,7 +5,7 @@ import { textOf } from '../values/records.ts';
 import { isRunning } from './entry.ts';
 import type { Hold } from './hold.ts';
 import type { LockRequest } from './lock-values.ts';
-import type { EntryDriver, Locks } from './locks.ts';
+import type { Caller, EntryDriver, Locks } from './locks.ts';
 import { LongWaits } from './long-waits.ts';
 
 const REMEDY = 'to take a lock again while you hold it, pass { session: lock.session }';
@@ -35,8 +35,6 @@ export class Warnings {
   readonly #locks: Locks;
   readonly #longWaits: LongWaits;
   readonly #given = new Set<string>();
-  /** The functions that have begun, by their callers. */
-  readonly #numbers = new WeakMap<object, number>();
   #begun = 0;
   #onStack: readonly Hold[] = [];
 
@@ -68,14 +66,14 @@ export class Warnings {
     const isBeside = context !== undefined || running.length > MAX_DEPTH;
     const overlaps = running.some(({ caller }) => {
       const isOuter = outer.some((one) => one.caller === caller);
-      return !isOuter && (this.#numbers.get(caller as object) ?? 0) > (isBeside ? 0 : begun);
+      return !isOuter && ((caller as Caller).functionNumber ?? 0) > (isBeside ? 0 : begun);
     });
     if (overlaps && hold.mode !== 'shared') {
       const text = `several functions run at once under lock '${hold.name}' in one session`;
       const remedy = 'await nested ones in turn, and omit `session` from all others';
       this.#warnOnce('overlap', `${text}. A session holds a lock for all its calls: ${remedy}`);
     }
-    this.#numbers.set(hold.caller, ++this.#begun);
+    hold.caller.functionNumber = ++this.#begun;
   }
 
   /** Called when a call has to wait for its lock. Returns a hint for its `lock-timeout`. */
@@ -83,7 +81,7 @@ export class Warnings {
     const { environment } = this.#locks.calls;
     const { waitMs, timeoutMs, isCandidate } = request;
     const lock = `lock '${textOf(name)}'`;
-    const held = outer.filter((one) => !one.isEnded && !one.signal.aborted);
+    const held = outer.filter((one) => !one.isEnded && one.lossError === undefined);
     if (held.some(({ entry }) => entry.name === name && entry.home.locks === this.#locks)) {
       const text = `a call waits for ${lock} inside the function that holds it: ${REMEDY}`;
       this.#warnOnce('nested', text);

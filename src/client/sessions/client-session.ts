@@ -1,9 +1,9 @@
 import { HoldfastError, SharedCall } from '../../base/index.ts';
 import type { QueueEntryRef, RegistryCommand, SessionId } from '../../registry/schema/index.ts';
-import { checkOnRead } from '../../system/index.ts';
+import { withoutStack } from '../calls/caller-trace.ts';
 import { Sequencer } from '../calls/write-sequencer.ts';
 import type { Lease, SessionClock } from '../time/session-clock.ts';
-import { sharedController } from '../time/waiting.ts';
+import type { StopSignal } from '../time/waiting.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { Lock, LockOptions, SessionLockOptions } from '../api/locks.ts';
 import type { Session } from '../api/sessions.ts';
@@ -14,6 +14,7 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { renewLeases, timeLeft } from './renewals.ts';
 import type { Renewable, RenewalRequest, Renewals } from './renewals.ts';
+import { SessionSignal } from './session-signal.ts';
 
 const REOPEN = 'Its locks and ephemeral keys are lost: take them again in a new session';
 
@@ -72,7 +73,11 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   readonly #renewals: Renewals;
   readonly #lock: LockCall;
   readonly #trapsExits: boolean;
-  readonly #controller = sharedController();
+  readonly #ended = new SessionSignal(() => {
+    // Check the deadline directly: `SessionClock.check` is not reentrant, so it would do nothing
+    // if the signal is read in the abort listener of another expiring session.
+    if (this.#calls.environment.now() >= this.deadlineMs) this.expire();
+  });
   #hasEnded = false;
   #renewedAtMs: number;
   #cancelRenewal: (() => void) | undefined = undefined;
@@ -103,11 +108,6 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#renewedAtMs = opened.sentAtMs;
     this.deadlineMs = opened.sentAtMs;
     this.#confirmed(opened.sentAtMs);
-    checkOnRead(this.signal, () => {
-      // Check the deadline directly: `SessionClock.check` is not reentrant, so it would do nothing
-      // if the signal is read in the abort listener of another expiring session.
-      if (calls.environment.now() >= this.deadlineMs) this.expire();
-    });
   }
 
   get session(): SessionId {
@@ -115,7 +115,17 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   get signal(): AbortSignal {
-    return this.#controller.signal;
+    return this.#ended.native;
+  }
+
+  /** Like `signal`, for the client's own listeners. */
+  get ended(): StopSignal {
+    return this.#ended;
+  }
+
+  /** Why the session has ended; undefined while it is live. */
+  get endError(): HoldfastError | undefined {
+    return this.#ended.reason;
   }
 
   /** Whether the session has certainly not expired on the cluster yet. */
@@ -243,7 +253,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   /** Ends the session locally and stops renewing it. On the cluster it expires after its TTL. */
   abandon(): void {
     const message = `session ${this.id} was closed by this client`;
-    this.#lose(new HoldfastError('session-expired', message));
+    // Each `withLock` ends like this.
+    this.#lose(withoutStack(() => new HoldfastError('session-expired', message)));
   }
 
   async #close(options: CallOptions | undefined, held?: QueueEntryRef): Promise<void> {
@@ -262,8 +273,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   #goneError(): HoldfastError {
-    const reason: unknown = this.signal.reason;
-    const message = reason instanceof Error ? reason.message : `session ${this.id} has ended`;
+    const message = this.endError?.message ?? `session ${this.id} has ended`;
     return new HoldfastError('session-expired', message);
   }
 
@@ -320,7 +330,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#cancelRenewal?.();
     this.#cancelDeadline?.();
     this.#request?.ended();
-    this.#controller.abort(error);
+    this.#ended.abort(error);
   }
 }
 

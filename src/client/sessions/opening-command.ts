@@ -16,7 +16,7 @@ import {
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { TRANSIENT_CODES } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { newSecret } from '../time/environment.ts';
+import { newId } from '../time/environment.ts';
 
 export class OpeningCommand implements UnopenedSession {
   readonly opening: Opening;
@@ -31,7 +31,7 @@ export class OpeningCommand implements UnopenedSession {
     this.#calls = calls;
     this.#command = command;
     // Not from `Math.random`, which programs replace: clients with one id would share a session.
-    const id = bytesToByteString(newSecret(calls.environment, TICKET_ID_BYTES));
+    const id = bytesToByteString(newId(calls.environment, TICKET_ID_BYTES));
     const ticket = { id, revision: calls.knownRevision, isForLock: command.type === 'lock' };
     this.opening = { ticket, request };
     this.begunAtMs = calls.environment.now();

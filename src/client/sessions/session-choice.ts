@@ -13,7 +13,7 @@ import { readTtl } from '../values/ttl.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeMetadata } from '../values/records.ts';
 import { ClientSession, type LockCall, RENEWALS_PER_TTL } from './client-session.ts';
-import { describeClient } from './describe-client.ts';
+import { describeClient, DescribedMetadata } from './describe-client.ts';
 import { OpeningCommand } from './opening-command.ts';
 import { OwnSession } from './own-session.ts';
 import { Renewals, renewLeases } from './renewals.ts';
@@ -53,12 +53,14 @@ export class SessionChoice implements ClientSessions {
   readonly #renewals: Renewals;
   readonly #lock: LockCall;
   readonly #own: OwnSession;
+  readonly #metadata: DescribedMetadata;
   #fullUntilMs = -Infinity;
 
   constructor(calls: RegistryCalls, lock: LockCall) {
     this.#lock = lock;
     const { environment, link, settings } = calls;
     this.#calls = calls;
+    this.#metadata = new DescribedMetadata(calls);
     this.#clock = new SessionClock(environment);
     this.#renewals = new Renewals(calls, () => this.#clock.leases());
     link.onArrival(this.#clock.check);
@@ -212,11 +214,7 @@ export class SessionChoice implements ClientSessions {
     if (!supports(this.#calls.link.level ?? 0, 'openingCommands')) return undefined;
     // In an outage `openSession` fails first, so the command itself is certainly not applied.
     if (this.#calls.link.isLeaderless === true) return undefined;
-    const client = describeClient(this.#calls);
-    const metadata = encodeSessionMetadata({
-      ...(client && { client }),
-      metadata: wanted.metadata,
-    });
+    const metadata = this.#metadata.of(wanted.metadata);
     return new OpeningCommand(this.#calls, { ...wanted, metadata }, command);
   }
 

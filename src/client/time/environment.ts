@@ -62,6 +62,19 @@ export function newSecret(environment: ClientEnvironment, count: number): Uint8A
   return environment.randomBytes?.(count) ?? randomBytes(count);
 }
 
+/** A call of `randomBytes` costs about as much for this many bytes as for a few. */
+const ID_POOL_BYTES = 2_048;
+let idPool: Uint8Array = new Uint8Array(0);
+
+/** Like `newSecret`, for frequent short ids. The result shares its memory with other ids. */
+export function newId(environment: ClientEnvironment, count: number): Uint8Array {
+  if (environment.randomBytes !== undefined) return environment.randomBytes(count);
+  if (idPool.length < count) idPool = newSecret(environment, ID_POOL_BYTES);
+  const id = idPool.subarray(0, count);
+  idPool = idPool.subarray(count);
+  return id;
+}
+
 /** The real clock, timers and random numbers. */
 export const systemClientEnvironment: ClientEnvironment = {
   now: machineClock.now,

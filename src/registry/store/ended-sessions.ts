@@ -33,6 +33,9 @@ const SESSION_BYTES = 512;
 export class EndedSessions {
   /** The ended sessions by id, in the order in which they ended. */
   readonly #sessions = new Map<SessionId, EndedSession>();
+  /** Continues after `#oldest`. A new iterator would first skip thousands of deleted entries. */
+  readonly #byAge = this.#sessions.values();
+  #oldest: EndedSession | undefined = undefined;
   #bytes = 0;
   /** The revision after which the list is complete. Sessions that ended up to it may be missing. */
   knownAfter = 0 as Revision;
@@ -50,11 +53,13 @@ export class EndedSessions {
 
   /** Forgets the sessions that no readable revision shows, and the oldest if they are too many. */
   trim(compactRevision: Revision): void {
-    for (const [id, session] of this.#sessions) {
+    while (this.#sessions.size > 0) {
+      const session = (this.#oldest ??= this.#byAge.next().value!);
       const isReadable = session.revision > compactRevision;
       if (isReadable && this.#bytes <= MAX_BYTES) return;
       if (isReadable) this.knownAfter = session.revision;
-      this.#sessions.delete(id);
+      this.#sessions.delete(session.id);
+      this.#oldest = undefined;
       this.#bytes -= bytesOf(session);
     }
   }
