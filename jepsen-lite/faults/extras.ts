@@ -39,7 +39,7 @@ const SHARES = {
   frozenOwners: 0.1,
   /** Commands that have already completed are delivered once more, late. */
   lateCommands: 0.2,
-  /** The leader freezes, with its connections open, until it is replaced. */
+  /** The leader freezes, with its connections open, until it is replaced, or misses an election. */
   frozenLeaders: 0.1,
   /**
    * A round trip on one node's links exceeds the election timeout, yet reads on that node must

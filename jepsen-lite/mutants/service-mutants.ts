@@ -31,7 +31,9 @@ export const serviceMutants: readonly Mutant[] = [
     file: READS,
     text: PAIR_IS_QUORUM,
     replacement: `${PAIR_IS_QUORUM} || !voters.includes(from)`,
-    workload: 'register',
+    workload: 'etcd',
+    nodes: 5,
+    extras: ['frozenLeaders'],
     explored: { nodes: 4, timeouts: 1, reads: 1, changes: 1, cuts: 1 },
   },
   {
@@ -41,8 +43,9 @@ export const serviceMutants: readonly Mutant[] = [
     file: READS,
     text: PAIR_IS_QUORUM,
     replacement: `${PAIR_IS_QUORUM} || voters.includes(from)`,
-    workload: 'register',
+    workload: 'etcd',
     nodes: 5,
+    extras: ['frozenLeaders'],
     explored: { nodes: 5, timeouts: 1, reads: 1, cuts: 1, losses: 1 },
   },
   {

@@ -14,7 +14,7 @@ import { drawBootstrapFaults } from '../faults/bootstrap-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemoryOrHeap } from '../faults/full-memory.ts';
 import { drawHolderPauses } from '../faults/holder-pauses.ts';
-import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
+import { drawFrozenLeaders, drawSlowLinks, drawUnawareLeaders } from '../faults/late-leaders.ts';
 import { drawLeaderChanges, drawReturns } from '../faults/leader-changes.ts';
 import { drawLostJournals } from '../faults/lost-journals.ts';
 import { drawNeighbourFaults } from '../faults/neighbour-faults.ts';
@@ -108,6 +108,7 @@ function drawOfExtras(
   }
   if (extras.includes('frozenLeaders')) {
     faults.push(...drawFrozenLeaders(random('frozenLeaders'), targets));
+    faults.push(...drawUnawareLeaders(random('unaware leaders'), targets));
   }
   if (extras.includes('slowLinks')) {
     faults.push(...drawSlowLinks(random('slowLinks'), targets));
