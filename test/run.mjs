@@ -112,6 +112,7 @@ const LONG = [
   'test/embed/machine-work.test.ts',
   'test/embed/member-certificates.test.ts',
   'test/embed/outage-login.test.ts',
+  'test/embed/own-node.test.ts',
   'test/embed/recovery-hold.test.ts',
   'test/embed/replica-mishaps.test.ts',
   'test/embed/replicas.test.ts',

@@ -44,6 +44,14 @@ const bugs: readonly Mutant[] = [
     text: 'backups.hurry(Infinity)',
     replacement: 'undefined',
   },
+  {
+    id: 'direct-mid-command',
+    breaks: 'a direct read is served in the middle of a long command',
+    foundBy: 'read-atomic',
+    file: 'src/node/running-state.js',
+    text: '!applier.isReadable',
+    replacement: 'false',
+  },
 ];
 
 export const shareMutants: readonly Mutant[] = bugs.map((bug) => ({

@@ -1,6 +1,7 @@
 /** Runs the real `Service` and its shared store in a process of the simulated machine. */
 import { AutoBackups } from '../../src/backups/index.ts';
 import { NEWEST_LEVEL, type HoldfastError, type LogLevel } from '../../src/base/index.ts';
+import { openOwn } from '../../src/client/link/own-endpoint.ts';
 import { Leaderships } from '../../src/embed/leaderships.ts';
 import type { NodeStop } from '../../src/embed/node-stop.ts';
 import type { BackendEvents, OpenBackend } from '../../src/embed/service/backend.ts';
@@ -53,7 +54,8 @@ export function simulatedService(parts: ProcessParts): Service {
     lock: () => lockStore(parts),
     startNode: () => startNode(parts),
     holder: () => machine.holder,
-    dial: ({ address }, events) => machine.dial(thread, address, events),
+    dial: ({ address }, events, own) =>
+      (own && openOwn(own, events, {})) ?? machine.dial(thread, address, events),
   };
   return new Service(
     CLUSTER_NAME,
@@ -145,6 +147,7 @@ async function startNode(parts: ProcessParts, backups?: AutoBackups): Promise<St
     if (why === undefined) await node.raft.saveForRestart();
     else machine.met('nodeFailed');
     await node.stop();
+    node.closeChannels();
     machine.closeNodeOf(thread);
     return why;
   });
@@ -155,6 +158,7 @@ async function startNode(parts: ProcessParts, backups?: AutoBackups): Promise<St
   backups?.attach({ node: node.raft, registry: registryOf(node.application) });
   const hosted: Partial<StoreNode> = {
     address: machine.listen(node),
+    openOwn: node.openOwn,
     status: () => node.raft.status(),
     raiseLevel: async () => {
       if (!isNew) machine.met('firstStartCutShort');

@@ -21,6 +21,9 @@ const SCHEDULE = {
 /** The store knows that a run has ended once it has a write that began this much later. */
 const REPORT_MS = 1_000;
 
+/** The keys of a session whose end the holder reads, and the time that removing one takes. */
+const OWNED = { keys: ['a', 'b', 'c', 'd'], stepMs: 1, slowForMs: 100 };
+
 interface Run {
   readonly by: string;
   endedAtMs: number;
@@ -140,6 +143,8 @@ export class Program {
     void this.#repeat(400, () => this.#write());
     void this.#repeat(400, () => this.#holdOwnLock());
     void this.#repeat(2_000, () => this.#contest());
+    void this.#repeat(2_000, () => this.#readLastWrite());
+    void this.#repeat(20_000, () => this.#readDuringLongCommand());
   }
 
   async #repeat(maxPauseMs: number, work: () => Promise<void>): Promise<void> {
@@ -169,6 +174,34 @@ export class Program {
     this.waitsSinceMs = Infinity;
     this.#ledger.writes.set(key, revision);
     this.#ledger.trace.add(world.now + revision);
+  }
+
+  async #readLastWrite(): Promise<void> {
+    const key = [...this.#ledger.writes.keys()].at(-1);
+    // After a deploy that replaces the disk, the ledger may have writes that no backup has.
+    if (key === undefined || this.#machine.storage !== undefined) return;
+    // The first read usually finds a tick due, so only the second is direct.
+    for (const read of ['first', 'second']) {
+      if (await this.service.registry.get(key)) continue;
+      this.#report('read-fresh', `misses ${key} in its ${read} read`);
+    }
+  }
+
+  /** The end of a session removes its keys in steps, between which the holder's program runs. */
+  async #readDuringLongCommand(): Promise<void> {
+    if (this.#machine.lockedBy !== this.thread) return;
+    const { registry } = this.service;
+    const session = await registry.openSession();
+    const keys = OWNED.keys.map((key) => `owned/${session.id}/${key}`);
+    await Promise.all(keys.map((key) => registry.put(key, '', { session, ephemeral: true })));
+    this.thread.applySlowly(OWNED.stepMs, OWNED.slowForMs);
+    void this.#attempt(() => session.close());
+    const has = (key: string) => registry.get(key, { consistency: 'local' });
+    while (await has(keys[0]!)) {
+      if (!this.thread.appliesSlowly) return;
+      await sleep(this.thread, OWNED.stepMs);
+    }
+    if (await has(keys.at(-1)!)) this.#report('read-atomic', 'sees half of the end of a session');
   }
 
   async #holdOwnLock(): Promise<void> {

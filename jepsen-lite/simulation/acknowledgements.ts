@@ -2,7 +2,7 @@
  * Checks that every acknowledged command is in the log, and that no command is there more often
  * than it was proposed. (The workloads check that the registry deduplicates a client's retries.)
  */
-import type { CallResult, RaftNode } from '../../src/node/index.ts';
+import type { CallResult, OwnState, RaftNode } from '../../src/node/index.ts';
 import { LeaseSafety } from './lease-safety.ts';
 import type { Sometimes } from './sometimes.ts';
 import type { Violations } from './violations.ts';
@@ -83,6 +83,7 @@ export class Acknowledgements {
         };
         node.readBarrier(consistency, checked, options);
       },
+      ownState: () => this.#watchingState(node),
       leaderQuery: (request, done, options) =>
         node.leaderQuery(request, this.leases.watching(node.id, request, done), options),
       changeMembership: (change, options) => node.changeMembership(change, options),
@@ -95,6 +96,24 @@ export class Acknowledgements {
       metrics: () => node.metrics(),
       waitForLeader: (options) => node.waitForLeader(options),
       stop: () => node.stop(),
+    };
+  }
+
+  #watchingState(node: RaftNode): OwnState | undefined {
+    const state = node.ownState?.();
+    if (state === undefined) return undefined;
+    let asked = '';
+    return {
+      suits: (consistency) => state.suits(consistency),
+      ownsStore: () => state.ownsStore(),
+      isReadable: (consistency, now) => {
+        asked = consistency;
+        return state.isReadable(consistency, now);
+      },
+      countRead: () => {
+        if (this.freshReads.has(asked)) this.#checkFresh(node, asked, this.lastCommitted());
+        state.countRead();
+      },
     };
   }
 

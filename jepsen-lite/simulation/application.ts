@@ -92,6 +92,7 @@ export type OpenClientChannel = (events: ChannelEvents, login?: number) => Chann
 
 export interface Service {
   readonly openChannel: OpenClientChannel;
+  readonly openOwn: RegistryService['openOwnChannel'];
   /** The node's interface for etcd clients. */
   readonly etcd: EtcdNode;
   /** Called after a batch was applied, or a snapshot restored. */
@@ -101,6 +102,8 @@ export interface Service {
   leaderChanged(): void;
   /** Reinstalls the node, as an operator would. */
   reinstall(timeoutMs: number): Promise<void>;
+  /** Ends the channels of all clients. */
+  close(): void;
   end(): void;
 }
 
@@ -219,11 +222,13 @@ export function registryApplication(
       maintenance.watch();
       return {
         openChannel: service.openChannel,
+        openOwn: (events) => service.openOwnChannel(events),
         etcd: etcdNodeOf(registry, service),
         applied: () => service.applied(),
         isObserved: () => service.isObserved,
         leaderChanged: () => service.leaderChanged(),
         reinstall: (timeoutMs) => maintenance.maintain('reinstall', { timeoutMs }),
+        close: () => service.close(),
         end: () => {
           maintenance.stop();
           endTreeWork();

@@ -3,6 +3,7 @@ import type { Channel, Response } from '../../src/protocol/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { EndpointEvents, OpenEndpoint } from '../../src/client/link/link.ts';
+import { openOwn } from '../../src/client/link/own-endpoint.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
@@ -30,7 +31,7 @@ import { RetrySafety, type SentPart } from './retry-safety.ts';
  */
 export type Route = 'direct' | 'balancer' | 'detours';
 
-interface ProcessLink extends Partial<Pick<ClientParts, 'connectTimeoutMs' | 'silenceMs'>> {
+interface ProcessLink extends Partial<Pick<ClientParts, 'connectTimeoutMs' | 'silenceMs' | 'own'>> {
   /** The only node that the process calls. Without it, the process takes its machine's route. */
   readonly only?: string | undefined;
 }
@@ -138,6 +139,8 @@ export class ClientNetwork {
     const faultOf: ConnectionHost['faultOf'] = (response, sent) =>
       this.#interrupt(client, response, sent) ?? this.#faultOf(response);
     const checked = { ...host, ...this.#retryChecks(name), faultOf };
+    // The checks of retries would miss the commands that a program sends to its own node.
+    const unchecked = { ...host, faultOf };
     const balancer = route === 'balancer' ? new Balancer(cluster, name) : undefined;
     const opener = (from: ConnectionHost, process: SimulatedProcess, via?: Balancer) =>
       this.#opener(() => client, from, process, via);
@@ -157,15 +160,14 @@ export class ClientNetwork {
       silentUntilMs: 0,
       interruption: undefined,
       login: undefined,
-      connect: (process, options, { only, ...timeouts }) => {
+      connect: (process, options, { only, own, ...timeouts }) => {
         const via = only === undefined ? balancer : undefined;
         const ids = only === undefined ? [...cluster.initialMembers.keys()] : [only];
         const link = { ...this.#linkTo(via ?? ids, process), ...timeouts };
-        return processClient({ ...link, options, open: opener(checked, process, via) });
+        const from = own === undefined ? checked : { ...unchecked, namesCluster: true };
+        return processClient({ ...link, options, own, open: opener(from, process, via) });
       },
-      // The checks of retries would miss the commands that a program sends to its own node.
-      othersOf: (id, process) =>
-        this.#hasRoutes ? detours(id, process, { ...host, faultOf }) : undefined,
+      othersOf: (id, process) => (this.#hasRoutes ? detours(id, process, unchecked) : undefined),
       openTo: (id, events, asProgram) => {
         const login = asProgram ? undefined : GUEST;
         const { address } = cluster.at(id);
@@ -320,7 +322,8 @@ export class ClientNetwork {
 function processClient(parts: ClientParts): ProcessClient {
   const channels: Channel[] = [];
   const open: OpenEndpoint = (address, events) => {
-    channels.push(parts.open(address, events));
+    const own = address === parts.own?.address ? openOwn(parts.own, events, {}) : undefined;
+    channels.push(own ?? parts.open(address, events));
     return channels.at(-1)!;
   };
   return {

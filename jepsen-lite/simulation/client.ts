@@ -4,6 +4,7 @@ import type { OtherNodes } from '../../src/client/link/detour.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
+import type { OwnNode } from '../../src/client/link/own-endpoint.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
@@ -17,6 +18,8 @@ export interface ClientParts {
   readonly open: OpenEndpoint;
   /** The nodes to use while the only endpoint is cut off from the leader. */
   readonly others?: OtherNodes | undefined;
+  /** The node in the process of a replica's client. */
+  readonly own?: OwnNode | undefined;
   readonly options: RegistryOptions;
   readonly connectTimeoutMs: number;
   /** While requests are pending, a connection without data for this long is considered broken. */
@@ -45,6 +48,7 @@ export function linkedRegistry(parts: ClientParts): LinkedRegistry {
     environment: incarnation,
     followLeader: endpoints instanceof Endpoints || endpoints.length > 1,
     others: parts.others,
+    own: parts.own,
     maxInFlight: settings.maxInFlight,
     connectTimeoutMs,
     silenceMs,

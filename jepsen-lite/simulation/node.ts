@@ -94,6 +94,14 @@ export class SimulatedNode {
     return this.#service?.openChannel;
   }
 
+  /** Opens a channel for the client of a service in this node's process. */
+  readonly openOwn: Service['openOwn'] = (events) => this.#service?.openOwn(events);
+
+  /** Ends the channels of a node that has stopped, and whose process lives on. */
+  closeChannels(): void {
+    this.#service?.close();
+  }
+
   /** Undefined if the node serves no registry, so that clients call the Raft node directly. */
   get etcd(): EtcdNode | undefined {
     return this.#service?.etcd;

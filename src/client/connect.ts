@@ -6,6 +6,7 @@ import { lookupHost, parseAddress, systemLookups } from '../wire/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
 import { ClusterPin } from './link/cluster-pin.ts';
+import { openOwn } from './link/own-endpoint.ts';
 import { tcpEndpoints } from './link/tcp-endpoint.ts';
 import { credentialsOf } from './auth/credentials.ts';
 import { withLogin } from './auth/login-channel.ts';
@@ -294,7 +295,10 @@ export function endpointsOf(
     environment: settings.environment ?? systemClientEnvironment,
     program: programNamed(settings.registry.name, systemClientEnvironment),
   };
-  const open = tcpEndpoints({ ...shared, tls: settings.tls, socketPath });
+  const { own, tls } = settings;
+  const dial = tcpEndpoints({ ...shared, tls, socketPath });
+  const open: OpenEndpoint = (address, events) =>
+    (address === own?.address ? openOwn(own, events, shared) : undefined) ?? dial(address, events);
   return credentials === undefined ? open : withLogin(open, credentials);
 }
 
@@ -337,6 +341,8 @@ class ClusterClient implements NodeBoundClient {
       pin,
       environment,
       followLeader: true,
+      own: settings.own,
+      program: programNamed(registry.name, systemClientEnvironment),
       maxInFlight: settings.registry.maxInFlight,
       connectTimeoutMs: connectTimeoutMs(settings),
       silenceMs: SILENCE_MS,

@@ -167,7 +167,7 @@ export abstract class ClientNode implements HoldfastNode {
     return this.stop();
   }
 
-  /** Connects a replica's client over the network, so that sessions outlive changes of its role. */
+  /** Creates a replica's client. It follows the leader, so sessions outlive changes of role. */
   protected connect(
     members: () => readonly { readonly address: string }[],
     settings: Omit<ConnectSettings, 'endpoints' | 'discovery' | 'login'>,

@@ -1,5 +1,6 @@
 export * from './runtime/contract.ts';
 export type { DatedState } from './runtime/dated-state.ts';
+export type { OwnState } from './runtime/own-state.ts';
 export type { CommandEvent } from './runtime/command-events.ts';
 export { pollForLeader } from './calls/poll-for-leader.ts';
 export { defaultSettings, NODE_SETTING_TABLE, type NodeSettings } from './runtime/settings.ts';

@@ -113,6 +113,10 @@ export class MainLoop {
     return this.#tickedAt + Math.min(raft.ticksUntilDue, lease.ticksUntilDue, maxTicks) * tickMs;
   }
 
+  isTickDue(now: number): boolean {
+    return now - this.#tickedAt >= this.#engine.context.runtime.settings.tickMs;
+  }
+
   #maxSleepMs(): number {
     const { raft, context } = this.#engine;
     if (raft.role !== 'follower') return LEADER_SLEEP_MS;

@@ -24,6 +24,7 @@ import { pollForLeader } from './calls/poll-for-leader.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { nodeMetrics } from './metrics.ts';
 import { CallTiming } from './runtime/call-timing.ts';
+import type { OwnState } from './runtime/own-state.ts';
 import { timedEnvironment } from './runtime/timed-environment.ts';
 import { failure, tooManyPending } from './runtime/waiter.ts';
 import { saveShutdownSnapshot } from './snapshots/shutdown-snapshot.ts';
@@ -151,6 +152,11 @@ class HoldfastNode implements RaftNode {
       const kind = consistency === 'local' && options?.isBackup === true ? 'backup' : consistency;
       engine.reads.add(kind, done, deadline, this.clock.ticks, isQuick);
     }
+  }
+
+  ownState(): OwnState | undefined {
+    const { running, phase } = this.#lifecycle;
+    return phase === 'running' ? running?.ownState : undefined;
   }
 
   leaderQuery(

@@ -12,6 +12,7 @@ import { openStore } from './disk/open-store.ts';
 import { notifyVersions } from './disk/restore.ts';
 import { Engine } from './engine.ts';
 import { MainLoop } from './main-loop.ts';
+import { RunningState } from './running-state.ts';
 import { checkNotOutdated } from './members/outdated-store.ts';
 import type { Peers } from './members/peers.ts';
 import { PeerWiring, type WiringContext } from './peer-wiring.ts';
@@ -23,6 +24,7 @@ import { raftOptions } from './runtime/raft-options.ts';
 export interface RunningNode {
   readonly engine: Engine;
   readonly mainLoop: MainLoop;
+  readonly ownState: RunningState;
 }
 
 export interface StartContext extends WiringContext {
@@ -155,7 +157,7 @@ function startEngine(
   const leaderChanged = (): void => options.onLeaderChanged?.();
   const mainLoop = new MainLoop(engine, scheduler, { leaderChanged });
   progress.mainLoop = mainLoop;
-  return { engine, mainLoop };
+  return { engine, mainLoop, ownState: new RunningState(engine, mainLoop) };
 }
 
 /** Restores the state from the snapshot. The node stays reachable meanwhile. */

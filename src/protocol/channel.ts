@@ -1,3 +1,5 @@
+import type { Consistency } from '../base/index.ts';
+import type { ByteString, QueryResponse } from '../registry/schema/index.ts';
 import type { Request, Response } from './requests.ts';
 
 /** One client's connection to one node, over a socket or in process. */
@@ -11,6 +13,23 @@ export interface Channel {
    * applied.
    */
   close(): void;
+  /** Only a channel to a node in the same thread has it. */
+  readonly direct?: DirectReads | undefined;
+}
+
+/**
+ * Reads a node's state synchronously. A read that returns undefined must be sent as a request,
+ * which waits or fails as necessary.
+ */
+export interface DirectReads {
+  /** Whether to read from this node in place of the leader, directly or by a request. */
+  suits(consistency: Consistency, minRevision: number): boolean;
+  /** The result is a part of the state: copy it at once. */
+  get(
+    key: ByteString,
+    consistency: Consistency,
+  ): Extract<QueryResponse, { type: 'get' }> | undefined;
+  query(query: Uint8Array, consistency: Consistency): Uint8Array | undefined;
 }
 
 /** The receiving end of a channel. */
@@ -26,3 +45,11 @@ export interface ChannelEvents {
 
 /** Opens a channel to a node in this process. Network clients use `OpenEndpoint` instead. */
 export type OpenChannel = (events: ChannelEvents) => Channel;
+
+/**
+ * An in-process channel that stands in for a connection. Its first response, in a later iteration
+ * of the event loop, is a notice of the leader.
+ */
+export interface OwnChannel extends Channel {
+  readonly identity: Readonly<Record<'nodeId' | 'clusterName' | 'clusterId', string>>;
+}

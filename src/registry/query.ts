@@ -31,6 +31,8 @@ import type { QueryResponse, RegistryQuery } from './schema/query-types.ts';
 import type { KeyView, SessionInfo } from './schema/types.ts';
 import type { ByteString } from './schema/basics.ts';
 
+export type GetResponse = Extract<QueryResponse, { type: 'get' }>;
+
 /**
  * Runs a query for a login on the current state. Malformed queries never make it throw. For a range
  * it returns steps: see `runRangeQuery`.
@@ -51,11 +53,7 @@ export function runQuery(
     return registryError('invalid-command', `the query cannot be read: ${error.message}`, fields);
   }
   const { rights } = state;
-  const isAllowed =
-    rights.isOpen ||
-    (query.type === 'get' &&
-      query.key >= FIRST_CLIENT_KEY &&
-      rights.mayUseKey(login, 'read', query.key));
+  const isAllowed = query.type === 'get' ? mayGet(state, query.key, login) : rights.isOpen;
   const rejection = isAllowed
     ? undefined
     : authorize(rights, login, permissionsForQuery(query, new CurrentAuthorizationState(state)));
@@ -66,6 +64,23 @@ export function runQuery(
     return registryError('wrong-version', why);
   if (query.type !== 'rights') return dispatch(state, leases, query, login);
   return shownRights(state, timeOf(state, leases), login, query);
+}
+
+/** Runs a get without its bytes. Returns undefined if `runQuery` has to decide, or rejects it. */
+export function runGet(
+  state: RegistryState,
+  leases: Leases,
+  key: ByteString,
+  login: number,
+): GetResponse | undefined {
+  if (!mayGet(state, key, login) || checkNotDiverged(state, REGISTRY)) return undefined;
+  const response = get(state, timeForTtls(state, leases), key);
+  return response.type === 'get' ? response : undefined;
+}
+
+/** A quick check for the usual case. If it fails, `authorize` may still allow the get. */
+function mayGet({ rights }: RegistryState, key: ByteString, login: number): boolean {
+  return rights.isOpen || (key >= FIRST_CLIENT_KEY && rights.mayUseKey(login, 'read', key));
 }
 
 function dispatch(

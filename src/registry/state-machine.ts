@@ -6,12 +6,12 @@ import { HostedMachines, type HostedVersions } from './hosted-machines.ts';
 import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { raiseLevel } from './level-upgrade.ts';
 import type { RegistryContext, RegistryOptions } from './node-contract.ts';
-import { runQuery } from './query.ts';
+import { runGet, runQuery, type GetResponse } from './query.ts';
 import { REGISTRY } from './machine-digests.ts';
 import { beginHold, type HeldState } from './recovery-hold.ts';
 import { RegistryView } from './registry-view.ts';
 import { ResultPool } from './result-pool.ts';
-import { NO_SESSION } from './schema/basics.ts';
+import { NO_SESSION, type ByteString } from './schema/basics.ts';
 import { INITIAL_LIMITS } from './schema/cluster-limits.ts';
 import { commandsInBatch, countCommands } from './schema/codec/command.ts';
 import { atLevel } from './schema/codec/error-fields.ts';
@@ -200,6 +200,11 @@ export class RegistryStateMachine {
     if (first.done === true) return this.#encoded(first.value);
     response.return(undefined as never);
     return this.#querySteps(request, login);
+  }
+
+  /** See `runGet`. The result is a part of the state, and is valid until the next command. */
+  peek(key: ByteString, login: number): GetResponse | undefined {
+    return runGet(this.#current.state, this.leaderSide.leases, key, login);
   }
 
   *#querySteps(request: Uint8Array, login: number): Steps<Uint8Array> {

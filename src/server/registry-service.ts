@@ -1,25 +1,26 @@
 import type { Socket } from 'node:net';
-import { supports, type HoldfastError, type ReplicaStatus, STOP_STEP_MS } from '../base/index.ts';
-import { connectionOf, type ConnectionTracker } from '../connections/index.ts';
+import { supports, type HoldfastError, STOP_STEP_MS } from '../base/index.ts';
+import { connectionOf } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
-import { defaultSettings, type Environment } from '../node/index.ts';
+import { defaultSettings } from '../node/index.ts';
 import { FIRST_MAX_FRAME_BYTES } from '../protocol/index.ts';
 import type {
   BackupOrigin,
   Channel,
   ChannelEvents,
   LeaderNotice,
+  OwnChannel,
   StatusReport,
 } from '../protocol/index.ts';
-import { NODE, type RegistryStateMachine, type Rights } from '../registry/index.ts';
-import type { ClientConnection, PeerCertificates, RenewableTls } from '../transport/index.ts';
-import type { AuditLog } from './audit/audit-log.ts';
+import { NODE, type Rights } from '../registry/index.ts';
+import type { ClientConnection } from '../transport/index.ts';
 import { Backups } from './requests/backups.ts';
 import { ClientUsers } from './requests/client-users.ts';
 import { describeClient, type ConnectedClient } from './requests/connected-client.ts';
 import type { ClientEnd } from './requests/request-handler.ts';
-import type { HandlerContext, Diagnose, Maintain, ServedNode } from './requests/handler-context.ts';
+import type { HandlerContext, ServedNode } from './requests/handler-context.ts';
 import { LongQueries } from './requests/long-queries.ts';
+import { ReadSlices } from './requests/read-slices.ts';
 import { Grants } from './requests/lock-grants.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
 import { LimitRejections } from './monitoring/limit-rejections.ts';
@@ -29,10 +30,11 @@ import { WebLogins } from './auth/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
 import { MemberConnections } from './connections/member-connections.ts';
 import { isMember, openPortWarning, checkOwnMember } from './connections/member-rules.ts';
+import { sharedCertificate } from './connections/member-rules.ts';
+import { ownClient } from './connections/own-client.ts';
+import type { RegistryServiceOptions } from './service-options.ts';
 import { nearLimitsMetric, visibleLimits } from './monitoring/near-limits.ts';
 import { PacedWrites } from './connections/paced-writes.ts';
-import type { MachineActivity } from './monitoring/machine-activity.ts';
-import type { UnhandledEffects } from './monitoring/unhandled-effects.ts';
 import { jobMetrics } from './monitoring/job-metrics.ts';
 import { QueueWarnings } from './monitoring/queue-warnings.ts';
 import { registryMetrics } from './monitoring/registry-metrics.ts';
@@ -40,46 +42,10 @@ import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
 import type { GatewayBackpressure } from './connections/gateway-backpressure.ts';
 import { backupsOf, membersOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
-import { type NodeCapacity, UserLimiter } from './requests/user-limits.ts';
+import { UserLimiter } from './requests/user-limits.ts';
 import { WatchHub } from './watches/watch-hub.ts';
-import { rejectHello, isOfSecret, showsSameNames, type LoginKeys } from '../wire/index.ts';
+import { rejectHello, showsSameNames, type ClientProgram, type LoginKeys } from '../wire/index.ts';
 import { leaderNotice } from './connections/leader-notice.ts';
-
-export interface RegistryServiceOptions {
-  readonly node: ServedNode;
-  readonly registry: RegistryStateMachine;
-  readonly clusterName: string;
-  readonly environment: Pick<
-    Environment,
-    'now' | 'date' | 'defer' | 'setTimer' | 'log' | 'logsDebug'
-  >;
-  readonly limits?: Partial<ServiceLimits>;
-  /** The connection counts for the metrics; undefined if the node has no network port. */
-  readonly connections?: Pick<ConnectionTracker, 'clients' | 'rejectedCount'>;
-  /** The node's capacity for pending commands; the default settings if omitted. */
-  readonly capacity?: NodeCapacity;
-  readonly maintain: Maintain;
-  readonly diagnose?: Diagnose | undefined;
-  /** Which certificates are accepted from nodes; undefined when none are required. */
-  readonly peerRule?: PeerCertificates | undefined;
-  /**
-   * The cluster level that the node had applied before a reinstall; undefined without a reinstall.
-   */
-  readonly previousLevel?: number | undefined;
-  readonly tls?: Pick<RenewableTls, 'warning' | 'cert'> | undefined;
-  /**
-   * Returns the status of the replica that runs this node; undefined if the node is not a
-   * replica's.
-   */
-  readonly replica?: (() => ReplicaStatus) | undefined;
-  readonly backups?: (() => StatusReport['backups']) | undefined;
-  /** The audit log; undefined without the option `audit`. */
-  readonly audit?: AuditLog | undefined;
-  /** Collects the metrics of users' state machines. Without it, `metrics` omits them. */
-  readonly activity?: MachineActivity;
-  /** The state machines that have pending effects but no handler for them. */
-  readonly unhandled?: Pick<UnhandledEffects, 'has'>;
-}
 
 /** The time budget for notifying clients in one event loop iteration. */
 const NOTIFY_MS = 5;
@@ -149,6 +115,7 @@ export class RegistryService {
       hub,
       grants: new Grants(view, feed),
       longQueries: new LongQueries(view, options.environment),
+      readSlices: new ReadSlices(options.environment),
       logins,
       backups: new Backups(options.registry, options.environment, limits),
       limits,
@@ -187,14 +154,28 @@ export class RegistryService {
     client?: ConnectedClient,
   ): Channel => this.#openLocal(events, login, client);
 
+  /** Opens a channel for the client of a service or replica; see `OwnNode.open`. */
+  openOwnChannel(events: ChannelEvents, program?: ClientProgram): OwnChannel | undefined {
+    const own = ownClient(this.#options, program);
+    if (own === undefined) return undefined;
+    const { node, clusterName, environment } = this.#options;
+    this.#reportMembers();
+    // With microtasks, a caller that repeats a rejected call would keep the node from running.
+    const defer = (deliver: () => void): void => environment.defer(deliver);
+    const channel = this.#openLocal(events, own.login, own.client, { defer });
+    if (this.#leaderAddress === '') channel.notify(this.#leaderNotice());
+    const identity = { nodeId: node.id, clusterName, clusterId: node.status().clusterId };
+    return Object.assign(channel, { identity });
+  }
+
   #openLocal(
     events: ChannelEvents,
     login: number | undefined,
     client: ConnectedClient | undefined,
-    backlog?: GatewayBackpressure,
-  ): Channel {
+    delivery?: Pick<LocalChannelHooks, 'backlog' | 'defer'>,
+  ): LocalChannel {
     const hooks: LocalChannelHooks = {
-      backlog,
+      ...delivery,
       onClosed: (end) => this.#clients.delete(end),
       onFault: (error) => {
         const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -219,7 +200,7 @@ export class RegistryService {
     backlog: GatewayBackpressure,
     login?: number,
   ): Channel {
-    return this.#openLocal(events, login, client, backlog);
+    return this.#openLocal(events, login, client, { backlog });
   }
 
   /** Responds to a client's hello, and serves the client until either side closes. */
@@ -269,9 +250,9 @@ export class RegistryService {
 
   /** Whether the connection presents a member's certificate, or one that all nodes share. */
   #isMember(socket: Socket): boolean {
-    const { node, peerRule, replica, tls } = this.#options;
-    const isShared = isOfSecret(tls) || (replica !== undefined && peerRule !== undefined);
-    if (isShared && showsSameNames(socket, tls!.cert)) return true;
+    const { node, peerRule } = this.#options;
+    const shared = sharedCertificate(this.#options);
+    if (shared !== undefined && showsSameNames(socket, shared)) return true;
     return isMember(socket, peerRule, node.status().membership?.members ?? {});
   }
 

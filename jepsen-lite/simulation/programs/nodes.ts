@@ -12,7 +12,7 @@ import { LocalMachines } from '../../../src/embed/local-machines.ts';
 import { NodeStop, type Stoppable } from '../../../src/embed/node-stop.ts';
 import type { HoldfastNode } from '../../../src/embed/registry-node.ts';
 import type { LeaderLease, LogLevel, NodeStatus } from '../../../src/node/index.ts';
-import type { OpenChannel } from '../../../src/protocol/index.ts';
+import type { ChannelEvents, OpenChannel } from '../../../src/protocol/index.ts';
 import { CLUSTER_NAME } from '../application.ts';
 import type { SimulatedNode } from '../node.ts';
 import type { ProgramThread } from './thread.ts';
@@ -41,23 +41,26 @@ export interface HostedParts {
   readonly transfer: () => boolean;
 }
 
-/**
- * Opens in-process channels to the node. Their events may settle promises. Once faults have ended,
- * a node outlives its program, whose client must then get nothing more.
- */
+/** Opens in-process channels to the node. */
 export function channelsTo({ node, thread }: Pick<HostedParts, 'node' | 'thread'>): OpenChannel {
-  const { world } = thread;
-  return (events) =>
-    node.openChannel!({
-      response: (response) => {
-        world.wakeFully();
-        if (!thread.over) events.response(response);
-      },
-      closed: (reason) => {
-        world.wakeFully();
-        if (!thread.over) events.closed(reason);
-      },
-    });
+  return (events) => node.openChannel!(eventsOn(thread, events));
+}
+
+/**
+ * The events of a channel may settle promises. Once faults have ended, a node outlives its program,
+ * whose client must then get nothing more.
+ */
+function eventsOn(thread: ProgramThread, events: ChannelEvents): ChannelEvents {
+  return {
+    response: (response) => {
+      thread.world.wakeFully();
+      if (!thread.over) events.response(response);
+    },
+    closed: (reason) => {
+      thread.world.wakeFully();
+      if (!thread.over) events.closed(reason);
+    },
+  };
 }
 
 function leadershipsOf({ node, thread }: HostedParts): Leaderships {
@@ -118,8 +121,8 @@ export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
 }
 
 /**
- * A replica that is a member for good, so its hand-over moves only the leadership. Its registry is
- * a network client.
+ * A replica that is a member for good, so its hand-over moves only the leadership. Its registry
+ * follows the leader.
  */
 export class MemberReplica extends ClientNode {
   readonly stopped: Promise<undefined>;
@@ -139,7 +142,8 @@ export class MemberReplica extends ClientNode {
     this.#parts = parts;
     this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
     const cluster = { clusterName: CLUSTER_NAME, clusterId: '', tls: undefined };
-    this.connect(() => this.members(), { ...cluster, registry: settings });
+    const open = (events: ChannelEvents) => node.openOwn(eventsOn(thread, events));
+    this.connect(() => this.members(), { ...cluster, registry: settings, own: { address, open } });
   }
 
   status(): NodeStatus {

@@ -2,7 +2,7 @@
 import { unreachable } from '../../../src/base/index.ts';
 import type { NodeBoundClient } from '../../../src/client/connect.ts';
 import type { Jobs, Registry, RegistryOptions } from '../../../src/client/index.ts';
-import { registrySettings } from '../../../src/client/values/settings.ts';
+import { registrySettings, type ConnectSettings } from '../../../src/client/values/settings.ts';
 import type { NodeLeadership } from '../../../src/embed/leaderships.ts';
 import { hasWorker, type ProgramFault, type ProgramKind } from '../../checkers/callers/records.ts';
 import { OWN_TTL_MS, type Program } from '../../workloads/holds/programs.ts';
@@ -98,7 +98,7 @@ export class SimulatedProgram implements Program {
     const { kind, name, cluster, faults } = this.#parts;
     const program = this.#thread;
     const settings = registrySettings(this.#parts.options ?? OPTIONS);
-    const connect = (): NodeBoundClient => this.#connect(program);
+    const connect = ({ own }: ConnectSettings): NodeBoundClient => this.#connect(program, own);
     const transfer = (): boolean => faults.transfer();
     if (!hasWorker(kind)) {
       node.onEnd = () => this.#end();
@@ -144,9 +144,9 @@ export class SimulatedProgram implements Program {
   }
 
   /** Returns a network client with the members that a `ClientNode` uses for locks. */
-  #connect(thread: ProgramThread): NodeBoundClient {
+  #connect(thread: ProgramThread, own?: ConnectSettings['own']): NodeBoundClient {
     const { client: machine, options = OPTIONS, only } = this.#parts;
-    const { registry, link, disconnect } = machine.connect(thread, options, { only });
+    const { registry, link, disconnect } = machine.connect(thread, options, { only, own });
     this.#atEnd.push(disconnect);
     const client: Pick<NodeBoundClient, 'registry' | 'jobs' | 'close' | 'nodeFailed'> = {
       registry,

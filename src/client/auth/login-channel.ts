@@ -85,6 +85,10 @@ class LoginChannel implements Channel, EndpointEvents {
     if (this.#state === 'loggingIn') this.#begin();
   }
 
+  get direct(): Channel['direct'] {
+    return this.#state === 'loggingIn' ? undefined : this.#channel?.direct;
+  }
+
   reached(): void {
     this.#events.reached?.();
   }

@@ -19,6 +19,7 @@ import {
   type RegistryQuery,
   type SessionId,
 } from '../../registry/schema/index.ts';
+import type { DirectReads } from '../../protocol/index.ts';
 import { readResponse } from '../link/errors.ts';
 import type { CallOutcome, Link, LinkResult, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
@@ -309,7 +310,7 @@ export class RegistryCalls {
     const { unopened } = prepared.session;
     if (unopened) unopened.grant = splitOpened(response.payload)?.session;
     if (result.type !== 'error') {
-      this.#noteRevision(result.revision);
+      this.noteRevision(result.revision);
       return { result, sentAtMs };
     }
     const { code, message } = result;
@@ -349,17 +350,30 @@ export class RegistryCalls {
     return this.queryFor(query, consistency, deadline, identity);
   }
 
-  /** Like `query`, but converts the result with `read`. */
+  /** See `Link.direct`. */
+  direct(
+    consistency: Consistency,
+    minRevision: number,
+    signal: CallDeadline['signal'],
+  ): DirectReads | undefined {
+    // Only a `local` read may overtake this client's writes on their way to the node.
+    if (consistency !== 'local' && !this.#writes.isEmpty) return undefined;
+    return signal?.aborted === true ? undefined : this.link.direct?.(consistency, minRevision);
+  }
+
+  /** Like `query`, but converts the result with `read`. See `LinkCall` for `minRevision`. */
   queryFor<T>(
     query: RegistryQuery,
     consistency: Consistency,
     deadline: CallDeadline,
     read: (result: QueryResult) => T,
+    minRevision?: number,
   ): Promise<T> {
     const responded = new Promise<T>((resolve, reject) => {
       const call: LinkCall = {
         request: { type: 'query', consistency, query: encodeQuery(query) },
         repeatable: true,
+        minRevision,
         timeoutMs: this.#leftMs(deadline),
         signal: deadline.signal,
       };
@@ -385,7 +399,7 @@ export class RegistryCalls {
       const fields = fieldsOf(result);
       throw new HoldfastError(result.code, withRemedy(textOf(result.message), fields), { fields });
     }
-    this.#noteRevision(result.type === 'stats' ? result.stats.revision : result.revision);
+    this.noteRevision(result.type === 'stats' ? result.stats.revision : result.revision);
     return result;
   }
 
@@ -400,7 +414,7 @@ export class RegistryCalls {
     return Math.max(1, deadlineMs - this.environment.now());
   }
 
-  #noteRevision(revision: number): void {
+  noteRevision(revision: number): void {
     this.#lastRevision = revision;
     if (revision > this.seenRevision) this.seenRevision = revision;
   }

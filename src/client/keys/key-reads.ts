@@ -1,10 +1,10 @@
 /** The calls of the `Registry` that read keys. */
-import { HoldfastError } from '../../base/index.ts';
-import type {
-  ByteString,
-  RangeQuery,
-  RegistryQuery,
-  Revision,
+import { HoldfastError, type Consistency } from '../../base/index.ts';
+import {
+  encodeQuery,
+  type ByteString,
+  type RangeQuery,
+  type Revision,
 } from '../../registry/schema/index.ts';
 import type { Key } from '../api/common.ts';
 import type {
@@ -17,6 +17,7 @@ import type {
 import { resultOf, type QueryResult } from '../calls/results.ts';
 import { countAll, countQuery, limited, listQuery, readPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, viewToReadRecord } from '../values/records.ts';
 
@@ -27,21 +28,47 @@ export function getKey(
 ): Promise<RegistryRecord | undefined> {
   try {
     const deadline = calls.deadline(options, 'get');
-    const query = getQuery(encodeKey(key), wholeNumber(options.revision ?? 0, 'revision'));
-    return calls.queryFor(query, consistencyOf(options), deadline, foundRecord);
+    const start = encodeKey(key);
+    const revision = wholeNumber(options.revision ?? 0, 'revision') as Revision;
+    const consistency = consistencyOf(options);
+    if (revision === 0) return getLatest(calls, start, consistency, deadline);
+    const one = { start, end: `${start}\0`, limit: 1, keysOnly: false, revision };
+    return readRange(calls, { type: 'range', ...one }, consistency, deadline).then(foundRecord);
   } catch (error) {
     return Promise.reject(error);
   }
 }
 
-/** Returns the query for a key at a revision; 0 stands for the latest. */
-function getQuery(key: ByteString, revision: number): RegistryQuery {
-  if (revision === 0) return { type: 'get', key };
-  const one = { start: key, end: `${key}\0`, limit: 1, keysOnly: false };
-  return { type: 'range', ...one, revision: revision as Revision };
+function getLatest(
+  calls: RegistryCalls,
+  key: ByteString,
+  consistency: Consistency,
+  deadline: CallDeadline,
+): Promise<RegistryRecord | undefined> {
+  const { seenRevision } = calls;
+  const result = calls.direct(consistency, seenRevision, deadline.signal)?.get(key, consistency);
+  if (result === undefined) {
+    return calls.queryFor({ type: 'get', key }, consistency, deadline, foundRecord, seenRevision);
+  }
+  calls.noteRevision(result.revision);
+  return Promise.resolve(foundRecord(result));
 }
 
-/** Returns the record in the result of `getQuery`, or undefined if there is none. */
+/** A direct result stays encoded: its records must outlast the wait for further pages. */
+function readRange(
+  calls: RegistryCalls,
+  query: RangeQuery,
+  consistency: Consistency,
+  deadline: CallDeadline,
+): Promise<QueryResult> {
+  const minRevision = Math.max(calls.seenRevision, query.revision);
+  const direct = calls.direct(consistency, minRevision, deadline.signal);
+  const payload = direct?.query(encodeQuery(query), consistency);
+  if (payload !== undefined) return Promise.resolve(calls.read(payload));
+  return calls.queryFor(query, consistency, deadline, (result) => result, minRevision);
+}
+
+/** Returns a copy of the record in the result of a get, or undefined if there is none. */
 function foundRecord(result: QueryResult): RegistryRecord | undefined {
   if (result.type === 'range') {
     const [first] = result.views;
@@ -55,7 +82,7 @@ export async function listKeys(calls: RegistryCalls, options: ListOptions): Prom
   const query = listQuery(options);
   const deadline = calls.deadline(options, 'list');
   const ask = (part: RangeQuery): Promise<QueryResult> =>
-    calls.query(part, consistencyOf(options), deadline);
+    readRange(calls, part, consistencyOf(options), deadline);
   const { views, revision, time, more } = await readPage(query, ask);
   const records = views
     .map((view) => viewToReadRecord(view, time))
@@ -67,7 +94,7 @@ export async function listKeys(calls: RegistryCalls, options: ListOptions): Prom
 export async function countKeys(calls: RegistryCalls, options: CountOptions): Promise<number> {
   const query = countQuery(options);
   const deadline = calls.deadline(options, 'count');
-  return countAll(query, (part) => calls.query(part, consistencyOf(options), deadline));
+  return countAll(query, (part) => readRange(calls, part, consistencyOf(options), deadline));
 }
 
 /** Reads all pages of a list, in key order or its reverse, and as of one revision. */

@@ -24,10 +24,13 @@ export interface CallEvent {
 const start = channel('holdfast:call:start');
 const end = channel('holdfast:call:end');
 
+export function areCallsObserved(): boolean {
+  return start.hasSubscribers || end.hasSubscribers;
+}
+
 /** Wraps `outcome` to publish the call's events. Returns it unchanged if there is no subscriber. */
 export function observed(request: LinkRequest, outcome: CallOutcome): CallOutcome {
-  const hasSubscribers = start.hasSubscribers || end.hasSubscribers;
-  return hasSubscribers ? new ObservedCall(request, outcome) : outcome;
+  return areCallsObserved() ? new ObservedCall(request, outcome) : outcome;
 }
 
 class ObservedCall implements CallOutcome {

@@ -66,7 +66,7 @@ export class ClusterPin {
    * @param binds whether the node has reported a leader or returned data
    */
   check(
-    welcome: ClientWelcome,
+    welcome: Pick<ClientWelcome, 'clusterName' | 'clusterId' | 'leaderAddress'>,
     binds: boolean = welcome.leaderAddress !== '',
   ): PinRejection | undefined {
     const { clusterName, clusterId } = welcome;

@@ -84,6 +84,8 @@ export class Connection {
   revision = 0;
   /** The address of the leader that the node last reported; '' if it knows none. */
   leader = '';
+  /** The number of voters that the node last reported; 0 before the first report. */
+  voters = 0;
   /** The time from the TCP connection to the end of the handshake. */
   handshakeMs = 0;
   /** Names the step that is pending until the connection is open, as the end of an error. */
@@ -162,6 +164,10 @@ export class Connection {
 
   get isOpen(): boolean {
     return this.#state === 'open';
+  }
+
+  get direct(): Channel['direct'] {
+    return this.isOpen ? this.#channel?.direct : undefined;
   }
 
   /** Whether the node has not responded to a ping in time. */
@@ -249,6 +255,7 @@ export class Connection {
     this.#silence.noteActivity();
     if (response.type === 'leader') {
       this.leader = response.address;
+      this.voters = response.members?.length ?? this.voters;
       this.level = response.level ?? this.level;
       this.revision = response.revision ?? this.revision;
       if (response.members !== undefined) this.#options.events.members?.(response.members, this);

@@ -1,5 +1,6 @@
 /** A link that exists before its cluster is known, so that a registry can be handed out early. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type Consistency } from '../../base/index.ts';
+import type { DirectReads } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError, WaitEnd } from '../time/waiting.ts';
 import type { CallOutcome, Link, LinkCall, LinkResult } from './link.ts';
@@ -98,6 +99,10 @@ export class DeferredLink implements Link {
       if (this.#waiters.delete(waiter)) waiter.fail(end.error!);
     });
     this.#wait(waiter);
+  }
+
+  direct(consistency: Consistency, minRevision: number): DirectReads | undefined {
+    return this.#link?.direct?.(consistency, minRevision);
   }
 
   watch(subscriber: WatchSubscriber): WatchAttachment {

@@ -5,6 +5,7 @@ import type {
   Channel,
   ChannelEvents,
   Diagnostic,
+  DirectReads,
   MaintainAction,
   MemberChange,
   Request,
@@ -38,6 +39,8 @@ export interface LinkCall {
   readonly joins?: boolean;
   /** Whether the caller waits out a rate limit itself, because later writes must wait too. */
   readonly isOrdered?: boolean;
+  /** Lets the follower in this process serve a query, if its result has at least this revision. */
+  readonly minRevision?: number | undefined;
   readonly timeoutMs: number;
   readonly signal?: StopSignal | undefined;
 }
@@ -114,6 +117,8 @@ export interface Link {
   call(call: LinkCall): Promise<LinkResult>;
   /** Like `call`, but reports to `outcome`, which saves a promise on hot paths. */
   begin(call: LinkCall, outcome: CallOutcome): void;
+  /** Returns the reads of the node in this thread, if such a query would be sent there now. */
+  direct?(consistency: Consistency, minRevision: number): DirectReads | undefined;
   watch(subscriber: WatchSubscriber): WatchAttachment;
   /** The id of the node that the link is connected to; '' when there is none. */
   readonly nodeId: string;

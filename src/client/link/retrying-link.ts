@@ -6,10 +6,13 @@ import {
   limitFields,
   lineageOf,
   type Backoff,
-  type ErrorCode,
+  type Consistency,
 } from '../../base/index.ts';
-import { SLOW_LOOKUP } from '../../wire/index.ts';
-import { observed } from './call-events.ts';
+import type { DirectReads } from '../../protocol/index.ts';
+import type { OwnEndpointOptions, OwnNode } from './own-endpoint.ts';
+import { OwnFollower } from './own-follower.ts';
+import { timeoutError } from './timeout-error.ts';
+import { areCallsObserved, observed } from './call-events.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
 import { Connector } from './connector.ts';
@@ -20,8 +23,7 @@ import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
 import { Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { NO_LEADER_CODES, TRANSIENT_CODES } from './errors.ts';
-import { withRemedy } from './limit-remedy.ts';
+import { TRANSIENT_CODES } from './errors.ts';
 import {
   type CallOutcome,
   type Link,
@@ -31,9 +33,8 @@ import {
   type WatchAttachment,
   type WatchSubscriber,
 } from './link.ts';
-import { OF_RESTORED_CLUSTER } from './cluster-pin.ts';
 
-export interface RetryingLinkOptions {
+export interface RetryingLinkOptions extends Pick<OwnEndpointOptions, 'program'> {
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
   /** Ties the client to one cluster, and lets it follow that cluster through restores. */
@@ -46,6 +47,8 @@ export interface RetryingLinkOptions {
   readonly followLeader: boolean;
   /** For an embedded node: the nodes to use while it is cut off from the leader. */
   readonly others?: OtherNodes | undefined;
+  /** For a replica: its node, which serves reads while it follows. */
+  readonly own?: OwnNode | undefined;
   /** Maximum number of calls in progress. Further calls are rejected with `overloaded`. */
   readonly maxInFlight: number;
   readonly connectTimeoutMs: number;
@@ -83,6 +86,7 @@ export class RetryingLink implements Link {
   readonly #endpoints: Endpoints;
   readonly #connector: Connector;
   readonly #detour: Detour | undefined;
+  readonly #follower: OwnFollower | undefined;
   /**
    * A second connection to a node, for session renewals that would queue behind a large value on
    * the main connection.
@@ -119,6 +123,14 @@ export class RetryingLink implements Link {
         restored: (clusterId) => this.#restored(clusterId),
       },
     });
+    this.#follower =
+      options.own &&
+      new OwnFollower({
+        ...options,
+        own: options.own,
+        arrival: () => this.#check(),
+        leaderless: (connection) => this.#moveCallsFrom(connection),
+      });
     this.#detour =
       options.others &&
       new Detour({
@@ -189,6 +201,16 @@ export class RetryingLink implements Link {
     this.#send(call, outcome);
   }
 
+  direct(consistency: Consistency, minRevision: number): DirectReads | undefined {
+    const main = this.#connector.current;
+    // The node would decline, but asking it adds a tenth to the calls of a get on a leader.
+    if (main === undefined || (consistency !== 'local' && main.voters > 1)) return undefined;
+    if (this.#closed || areCallsObserved()) return undefined;
+    const direct = main.direct ?? this.#follower?.insteadOf(main, consistency, minRevision)?.direct;
+    if (direct !== undefined) this.#check();
+    return direct;
+  }
+
   #send(call: LinkCall, outcome: CallOutcome): PendingCall | undefined {
     const ended = this.#endedError(call);
     if (ended !== undefined) {
@@ -231,6 +253,7 @@ export class RetryingLink implements Link {
     this.#deadlines.disarm();
     for (const watch of this.#watches) watch.end(error);
     this.#detour?.close();
+    this.#follower?.disconnect();
     this.#connector.close();
     this.#renewalLink?.close();
   }
@@ -262,7 +285,13 @@ export class RetryingLink implements Link {
     const away = this.#detour?.connection;
     const main = away === undefined || isLocal(call.call.request) ? this.#connector.main() : away;
     if (main === undefined) this.#waiting.add(call);
-    else main.send(call);
+    else (this.#followerFor(call, main) ?? main).send(call);
+  }
+
+  #followerFor({ call, failures }: PendingCall, main: Connection): Connection | undefined {
+    const { request, minRevision } = call;
+    if (minRevision === undefined || request.type !== 'query' || failures > 0) return undefined;
+    return this.#follower?.insteadOf(main, request.consistency, minRevision);
   }
 
   /**
@@ -343,6 +372,7 @@ export class RetryingLink implements Link {
     const error = new HoldfastError('connection-lost', text);
     for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
     this.#renewalLink?.close();
+    this.#follower?.disconnect();
     for (const listener of this.#restoreListeners) listener();
     const losses = 'its sessions and locks are lost, and so are writes that it lacks';
     this.#options.environment.warn?.(`${news}. This client uses it from now on: ${losses}`);
@@ -376,7 +406,8 @@ export class RetryingLink implements Link {
     onNoResponse: (connection, forMs) => {
       if (forMs >= MIN_NO_RESPONSE_MS) this.#countFailure(connection);
     },
-    expired: (call) => call.fail(this.#timeoutError(call)),
+    expired: (call) =>
+      call.fail(timeoutError(call, this.#waiting.has(call) ? this.#connector : undefined)),
     settled: (call) => {
       this.#deadlines.delete(call);
       this.#waiting.delete(call);
@@ -395,6 +426,7 @@ export class RetryingLink implements Link {
    * node may be partitioned, or its clock may be so slow that its responses come late.
    */
   #countFailure(connection: Connection): void {
+    if (this.#follower?.uses(connection) === true) return this.#follower.disconnect();
     if (connection.countRejection() < REJECTIONS_BEFORE_MOVING) return;
     this.#connector.failOver(connection);
   }
@@ -431,45 +463,7 @@ export class RetryingLink implements Link {
   #closedError(): HoldfastError {
     return new HoldfastError('closed', `this registry is closed: ${this.#closedReason}`);
   }
-
-  #timeoutError(call: PendingCall): HoldfastError {
-    const within = `within ${Math.ceil(call.call.timeoutMs)} ms`;
-    if (this.#waiting.has(call)) {
-      const tried = withRemedy(this.#connector.describe(), ...this.#connector.rejections());
-      const remedy =
-        REMEDIES.find(([reason]) => tried.includes(reason))?.[1] ??
-        'check the endpoints, and that the nodes run';
-      const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
-      return new HoldfastError('connection-lost', text);
-    }
-    const rejection = call.lastRejection;
-    if (rejection === undefined) {
-      const remedy = 'see `holdfast status`, or raise `timeout`';
-      return new HoldfastError('timeout', `no response ${within}: ${remedy}`);
-    }
-    const code = finalCode(rejection);
-    const options = { cause: rejection, fields: rejection.fields };
-    return new HoldfastError(
-      code,
-      `the request was not served ${within}: ${rejection.message}`,
-      options,
-    );
-  }
 }
-
-/** The next step if no endpoint was reached, by a part of the reasons. */
-const REMEDIES = [
-  [
-    OF_RESTORED_CLUSTER,
-    'once the original is stopped for good, open a new client to use the restored one',
-  ],
-  ['HOLDFAST_SECRET', 'check HOLDFAST_SECRET or TLS, then the endpoints, and that the nodes run'],
-  ['the password callback', 'correct the function that is given as `password`'],
-  ["the node's worker thread has exited", 'start the node again'],
-  ['the discover function', 'correct that function'],
-  [SLOW_LOOKUP, 'check the name servers, or raise `requestTimeout`'],
-  ['discover: ', 'check `discover`, and that the nodes run'],
-] as const;
 
 /**
  * Whether a request is a write too large to retry on another node before its full timeout. On a
@@ -486,11 +480,4 @@ function earliestStart(earliestMs: number, { deadlineMs, call }: PendingCall): n
 /** Whether a node responds to this request from its own state, without the leader. */
 function isLocal(request: LinkCall['request']): boolean {
   return request.type === 'query' && request.consistency === 'local';
-}
-
-/** Returns the error code for a call that reached its deadline, given its last rejection. */
-function finalCode({ code }: HoldfastError): ErrorCode {
-  const isOfNode = code === 'quarantined' || code === 'removed-node' || code === 'wiped-node';
-  if (isOfNode) return code;
-  return NO_LEADER_CODES.has(code) ? 'no-quorum' : 'timeout';
 }

@@ -11,6 +11,7 @@ import {
 } from '../../protocol/index.ts';
 import { loadTls, secretTls } from '../../wire/index.ts';
 import { parseDuration } from './arguments.ts';
+import type { OwnNode } from '../link/own-endpoint.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { readTtl } from './ttl.ts';
 import type { Duration } from '../api/common.ts';
@@ -46,6 +47,8 @@ export interface ConnectSettings {
   readonly followsReplicas?: boolean;
   /** Replaces the system's environment in the registry, the link and its connections. */
   readonly environment?: ClientEnvironment;
+  /** The node that the client calls in process, in place of a connection to its address. */
+  readonly own?: OwnNode | undefined;
   readonly tls: ClientTls | undefined;
   readonly login: LoginOptions;
   readonly registry: RegistrySettings;

@@ -152,6 +152,11 @@ class ReplicaNode extends ClientNode {
       clusterId: replica.clusterId,
       tls: this.#listeners.tls,
       registry: this.#settings,
+      own: {
+        address: this.address,
+        open: (events, program) =>
+          this.#process.served?.server.service.openOwnChannel(events, program),
+      },
     });
     this.jobs.hasBackups = this.#listeners.backups !== undefined;
     this.jobs.isEphemeral = this.#discovery.isEphemeral;

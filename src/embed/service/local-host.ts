@@ -8,7 +8,7 @@ import type { ConnectSettings } from '../../client/values/settings.ts';
 import { readHolder, socketTo } from '../../log-store/lock/holder-file.ts';
 import { systemEnvironment, type Environment, type NodeLogger } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
-import { emptyRegistry, replayingInto } from '../../server/index.ts';
+import { emptyRegistry, replayingInto, type RunningServer } from '../../server/index.ts';
 import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { ServiceStore } from '../../stores/service-store.ts';
 import { onAbort } from '../../system/index.ts';
@@ -16,7 +16,7 @@ import { httpBinding } from '../http-options.ts';
 import { onDemand } from '../on-demand.ts';
 import { openBackups } from '../open-backups.ts';
 import { signOfProduction } from '../production.ts';
-import { startWithParts, type RegistryNodeSetup } from '../registry-node.ts';
+import { startWithParts, type RegistryNodeSetup, type StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
 import { obstacleTo } from './holder-socket.ts';
@@ -79,11 +79,11 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     holder: () => readHolder(path),
     lacks: (status) => lacks(resolved, status),
     obstacleTo: (holder) => obstacleTo(path, holder),
-    dial(holder, listener) {
+    dial(holder, listener, own) {
       const pin = new ClusterPin(holder.clusterId);
       // A deploy that adds a secret stops the holder without one only once this process is ready.
       const tls = service.hasSecret && holder.hasSecret === false ? undefined : client.tls;
-      const open = endpointsOf({ ...client, tls }, pin, HANDSHAKE_MS, socketTo(path, holder));
+      const open = endpointsOf({ ...client, tls, own }, pin, HANDSHAKE_MS, socketTo(path, holder));
       return open(holder.address, listener);
     },
     async startNode(signal) {
@@ -99,13 +99,13 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
         { ...setup, store, signal, isBackground: true },
         { backups, log, hooks },
       );
-      running = node;
+      running = storeNode(node, server);
       const { leases } = server.registry.leaderSide;
       lock.sessionsLeft = () => leases.lastLeft;
       // A script's only call must not find the lock of a dead process.
       for (let left = EXPIRY.polls; left > 0 && !leases.isCurrent && !signal.aborted; left--)
         await pause(EXPIRY.pollMs, backgroundEnvironment, signal);
-      return node;
+      return running;
     },
   };
   const opened = await (backups
@@ -118,6 +118,11 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     await serveProbes(local, probes.signal);
   }
   return opened;
+}
+
+function storeNode(node: StartedRegistry, server: RunningServer): StoreNode {
+  const openOwn: StoreNode['openOwn'] = (...given) => server.service.openOwnChannel(...given);
+  return Object.assign(node, { openOwn });
 }
 
 /** Only a node opens the port of `http`, but each container has its own health check. */

@@ -7,6 +7,7 @@ import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf, supports } from '../.
 import { WrongProgramError, type LogLevel } from '../../base/index.ts';
 import { SILENCE_MS } from '../../client/link/connection.ts';
 import { rejectionCode, statusIn, type EndpointEvents, type Link } from '../../client/link/link.ts';
+import type { OwnNode } from '../../client/link/own-endpoint.ts';
 import { RetryingLink } from '../../client/link/retrying-link.ts';
 import type { ClientEnvironment } from '../../client/time/environment.ts';
 import type { Channel, StatusReport } from '../../protocol/index.ts';
@@ -15,7 +16,8 @@ import type { StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, HostedNode, OpenBackend } from './backend.ts';
 import type { Holder } from '../../log-store/lock/holder-file.ts';
 
-export type StoreNode = HostedNode & Pick<StartedRegistry, 'raiseLevel'>;
+export type StoreNode = HostedNode &
+  Pick<StartedRegistry, 'raiseLevel'> & { readonly openOwn: OwnNode['open'] };
 
 export interface StoreLock {
   /** Publishes the node's address to the other processes. */
@@ -43,8 +45,11 @@ export interface SharedStoreHost {
   readonly holder: () => Holder | undefined;
   /** Names what may keep this process from reaching a holder that works, if anything. */
   readonly obstacleTo?: (holder: Holder) => string | undefined;
-  /** Connects to the holder, if the node at its address belongs to its cluster. */
-  readonly dial: (holder: Holder, events: EndpointEvents) => Channel;
+  /**
+   * Connects to the holder, if the node at its address belongs to its cluster.
+   * @param own the node of this process, while it runs one
+   */
+  readonly dial: (holder: Holder, events: EndpointEvents, own: OwnNode | undefined) => Channel;
 }
 
 type Role =
@@ -97,6 +102,7 @@ class SharedStore implements OpenBackend {
   readonly #events: BackendEvents;
   readonly #leaving = new AbortController();
   #role: Role = CLIENT;
+  #own: OwnNode | undefined;
   #failures = 0;
   /** Undefined until the first connection. */
   #clusterId: string | undefined;
@@ -125,6 +131,9 @@ class SharedStore implements OpenBackend {
     let isClosed = false;
     void this.#tryToHold().then(() => isClosed || (channel = this.#dial(events)));
     return {
+      get direct() {
+        return channel?.direct;
+      },
       send: (request) => channel?.send(request),
       close: () => {
         isClosed = true;
@@ -171,12 +180,14 @@ class SharedStore implements OpenBackend {
       const level = node.status().level?.level ?? FIRST_LEVEL;
       if (!supports(level, 'jobs')) await node.raiseLevel({ timeout: '1m' });
       await lock.publish(node);
+      this.#own = { address: node.address, open: node.openOwn };
       this.#events.hosts(node);
       onServing();
       const why = await node.stopped;
       if (why !== undefined) throw why;
     } finally {
       ignoreAbort();
+      this.#own = undefined;
       await node?.stop();
       this.#events.hosts(undefined);
       await lock.release();
@@ -211,7 +222,7 @@ class SharedStore implements OpenBackend {
       this.#fail(new HoldfastError('data-directory', `${text}: restart the process`));
     } else {
       this.#watch(holder);
-      return this.#host.dial(holder, {
+      const watched: EndpointEvents = {
         ...events,
         opened: (...node) => {
           this.#clusterId = holder.clusterId;
@@ -224,7 +235,8 @@ class SharedStore implements OpenBackend {
             `process ${holder.pid} holds it: ${reason}`,
             code === 'wrong-cluster' ? undefined : code,
           ),
-      });
+      };
+      return this.#host.dial(holder, watched, this.#own);
     }
     return undefined;
   }

@@ -84,7 +84,7 @@ export class DiskHealth {
    * node. After a stall, another process may own the store and have newer data.
    */
   beforeReads(): void {
-    if (this.#soleVoter()) this.#writer.checkOwner();
+    if (this.isSoleVoter) this.#writer.checkOwner();
   }
 
   tick(): void {
@@ -141,12 +141,12 @@ export class DiskHealth {
   #dropLeadership(): void {
     this.#handoverUntil = undefined;
     // A sole voter has no successor, so it keeps leading as fast as its disk allows.
-    if (!this.#soleVoter() || this.#writer.failure !== undefined) {
+    if (!this.isSoleVoter || this.#writer.failure !== undefined) {
       this.#permit.forbid('disk');
     }
   }
 
-  #soleVoter(): boolean {
+  get isSoleVoter(): boolean {
     const { voters, outgoing } = this.#raft.membership;
     return voters.length === 1 && outgoing.length === 0 && voters[0] === this.#runtime.id;
   }

@@ -14,6 +14,7 @@ import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.t
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
 import type { DatedState } from './dated-state.ts';
 import type { CallTiming } from './call-timing.ts';
+import type { OwnState } from './own-state.ts';
 import type { LogBudget, NodeSettings } from './settings.ts';
 import type { ServiceUpgrades } from './service-upgrades.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -412,6 +413,8 @@ export interface RaftNode {
     done: (error: HoldfastError | undefined) => void,
     options?: ReadOptions,
   ): void;
+  /** Returns undefined unless the node is running. */
+  ownState?(): OwnState | undefined;
   /** Queries the leader's `LeaderSide`, once a majority has confirmed that leader. */
   leaderQuery(request: Uint8Array, done: (result: CallResult) => void, options?: CallOptions): void;
   changeMembership(change: MembershipChange, options?: CallOptions): Promise<void>;

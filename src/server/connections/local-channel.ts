@@ -1,6 +1,12 @@
 import type { TrackedConnection } from '../../connections/index.ts';
 import { queueMicrotask } from '../../system/index.ts';
-import type { Channel, ChannelEvents, Request, Response } from '../../protocol/index.ts';
+import type {
+  Channel,
+  ChannelEvents,
+  DirectReads,
+  Request,
+  Response,
+} from '../../protocol/index.ts';
 import { CLIENT_IN_PROCESS, type ConnectedClient } from '../requests/connected-client.ts';
 import { RequestHandler, type ClientEnd } from '../requests/request-handler.ts';
 import type { HandlerContext, ResponseSink } from '../requests/handler-context.ts';
@@ -20,6 +26,8 @@ export interface LocalChannelHooks {
    * otherwise.
    */
   readonly backlog?: GatewayBackpressure | undefined;
+  /** Schedules the delivery of responses that were held back; a microtask by default. */
+  readonly defer?: (deliver: () => void) => void;
 }
 
 /**
@@ -44,6 +52,10 @@ export class LocalChannel implements Channel, ClientEnd {
     this.#sink = new LocalSink(events, client, hooks, (reason) => this.#end(reason));
     this.handler = new RequestHandler(context, this.#sink, login);
     this.#leaveBacklog = hooks.backlog?.add(this.handler);
+  }
+
+  get direct(): DirectReads {
+    return this.handler.direct;
   }
 
   send(request: Request): void {
@@ -143,7 +155,8 @@ class LocalSink implements ResponseSink {
   }
 
   #later(work: () => void): void {
-    if (this.#waiting.length === 0) queueMicrotask(() => this.#release());
+    const { defer = queueMicrotask } = this.#hooks;
+    if (this.#waiting.length === 0) defer(() => this.#release());
     this.#waiting.push(work);
   }
 

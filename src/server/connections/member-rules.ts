@@ -4,9 +4,23 @@ import { HoldfastError } from '../../base/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
 import { certificateFault, hostOf, namesHost, namesId, isTls } from '../../wire/index.ts';
+import { isOfSecret } from '../../wire/index.ts';
 import type { MemberRequest } from './socket-client.ts';
 
 type Members = Readonly<Record<string, { readonly address: string }>>;
+
+/** The options of a service that decide what a certificate grants. */
+export interface PortSecurity {
+  readonly peerRule?: PeerCertificates | undefined;
+  readonly tls?: { readonly cert: string } | undefined;
+  readonly replica?: unknown;
+}
+
+/** Returns this node's certificate if all nodes share its names, as replicas and secrets do. */
+export function sharedCertificate({ tls, replica, peerRule }: PortSecurity): string | undefined {
+  const isShared = isOfSecret(tls) || (replica !== undefined && peerRule !== undefined);
+  return isShared ? tls?.cert : undefined;
+}
 
 /**
  * Whether the client presents a member's certificate. Always false if certificates do not identify

@@ -9,6 +9,8 @@ import { loginNamesOf } from '../auth/certificate-logins.ts';
 export interface ConnectedClient {
   /** The client's IP address and port; undefined for a client in this node's process. */
   readonly address: string | undefined;
+  /** Whether a client in this process can turn to another node, as remote ones can. */
+  readonly failsOver?: boolean;
   /** For changes made through the live page: the browser's IP address. */
   readonly pageAt?: string;
   /**

@@ -22,6 +22,7 @@ import type { Grants } from './lock-grants.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { LongQueries } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
+import type { ReadSlices } from './read-slices.ts';
 import type { UserLimiter } from './user-limits.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
@@ -42,10 +43,11 @@ export interface HandlerContext {
    * `readBarrier` waits until then.
    */
   readonly registry: RegistryView;
-  readonly stateMachine: Pick<RegistryStateMachine, 'query' | 'leaderSide'>;
+  readonly stateMachine: Pick<RegistryStateMachine, 'query' | 'peek' | 'leaderSide'>;
   readonly hub: WatchHub;
   readonly grants: Grants;
   readonly longQueries: LongQueries;
+  readonly readSlices: ReadSlices;
   readonly backups: Backups;
   readonly logins: Logins;
   readonly limits: ServiceLimits;
@@ -126,4 +128,4 @@ export interface ClientScope {
 /** What serving clients takes of a node. */
 export type ServedNode = RecoveringNode &
   Pick<RaftNode, 'id' | 'clock' | 'status' | 'members' | 'isBehind' | 'reachableLevel'> &
-  Pick<RaftNode, 'propose' | 'leaderQuery' | 'changeMembership' | 'transfer'>;
+  Pick<RaftNode, 'propose' | 'ownState' | 'leaderQuery' | 'changeMembership' | 'transfer'>;

@@ -36,6 +36,10 @@ export class RequestAdmission {
     this.#start = start;
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
   /** Rejects requests with `stopped` from now on. */
   stop(): void {
     this.#isStopping = true;
@@ -80,23 +84,23 @@ export class RequestAdmission {
     if (this.#isStopping) {
       return new HoldfastError('stopped', 'this node is stopping; use another node');
     }
-    // Reject only remote clients' queries here: an in-process client has no other node to use.
-    const isRemote = this.#sink.client.address !== undefined;
+    // The registry of a node with fixed peers has no other node to use, so its queries wait.
+    const { address, failsOver = address !== undefined } = this.#sink.client;
     const isWait = request.type === 'watch' || request.type === 'awaitGrant';
-    const mayMove = isWait || (isRemote && canMove(request));
+    const mayMove = isWait || (failsOver && canMove(request));
     const why =
       this.#context.quarantined() ?? (mayMove ? this.#context.registry.divergence : undefined);
     if (why !== undefined && rejectedInQuarantine(request)) {
       return new HoldfastError('quarantined', `${why}; use another node`);
     }
-    if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
+    if (failsOver && this.#context.node.isBehind === true && canMove(request)) {
       // Without a leader the node cannot catch up, and the cause may be a lost majority.
       return this.#context.leaderAddress() === ''
         ? new HoldfastError('no-leader', 'this node knows no leader: a majority may be down')
         : new HoldfastError('timeout', 'this node is still applying its log; use another node');
     }
     // A node that is still catching up may trust the certificate of a member removed since.
-    const isMember = isRemote && this.#ends.login === NODE && request.type !== 'status';
+    const isMember = failsOver && this.#ends.login === NODE && request.type !== 'status';
     if (isMember && this.#context.logins.recovery.isBlank) {
       return new HoldfastError(
         'no-leader',

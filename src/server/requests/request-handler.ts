@@ -17,6 +17,7 @@ import { ClientLogin, type LoginPeer } from '../auth/client-login.ts';
 import { authorizeLatest } from './authorize-request.ts';
 import { ClientLimiter } from './client-limits.ts';
 import { describeClient, type ConnectedClient } from './connected-client.ts';
+import { DirectQueries } from './direct-queries.ts';
 import type { HandlerContext, RequestEnds, RequestOf, ResponseSink } from './handler-context.ts';
 import { LongRequests } from './long-requests.ts';
 import { withoutErrorFields } from './older-clients.ts';
@@ -39,6 +40,7 @@ export interface ClientEnd {
 
 export class RequestHandler implements RequestEnds {
   readonly claims: SessionClaims;
+  readonly direct: DirectQueries;
   readonly #context: HandlerContext;
   readonly #sink: ResponseSink;
   readonly #open = new IdTable<OpenRequest>();
@@ -62,6 +64,7 @@ export class RequestHandler implements RequestEnds {
     this.#proposals = new Proposals(scope, this.claims);
     this.#queries = new Queries(scope);
     this.#long = new LongRequests(scope);
+    this.direct = new DirectQueries(scope, () => !this.#isClosed && !this.#admission.isStopping);
   }
 
   /** The client's login id; `GUEST` if it has not authenticated. See `Logins.effective`. */
