@@ -147,6 +147,8 @@ const FEATURES = {
   keepTtl: 7,
   /** An increment can give a TTL to the key that it creates. */
   incrementTtl: 7,
+  /** A transaction's count at the latest revision leaves out the transaction's own changes. */
+  countAtRevision: 7,
   /** Transactions that only set TTLs have a reserve in a full state. */
   ttlReserve: 7,
   /** The callers of a lock may have different limits, or none. */

@@ -210,7 +210,13 @@ test('[LEVEL-51] each feature that a service may lack for a day raises the level
     ttlReserve: { ...TXN, success: [{ type: 'expire', key: 'k', ttlMs: 60_000 }] },
   };
   // No call fails without these, and a release that crashes must keep its rollback.
-  const unneeded: Feature[] = ['jointRepeats', 'supersededJobs', 'untracedDates', 'killedDrains'];
+  const unneeded: Feature[] = [
+    'countAtRevision',
+    'jointRepeats',
+    'supersededJobs',
+    'untracedDates',
+    'killedDrains',
+  ];
   for (const feature of LEVELS.slice(FORMER_LEVEL).flatMap(({ brings }) => brings)) {
     if (unneeded.includes(feature)) continue;
     const use = uses[feature] ?? assert.fail(`add a use of ${feature}`);

@@ -95,6 +95,7 @@ class Transaction {
     for (const step of steps) {
       if (step.type === 'plan') results.push({ type: 'txn', ...(yield* this.run(step)) });
       else if (step.type === 'range') results.push(yield* this.#range(step));
+      else if (step.type === 'count') results.push(step);
       else if ('ttlMs' in step) results.push(this.#write(step));
       else if (step.type !== 'deleteEntries') results.push(this.#execute(step));
       else results.push(yield* this.#deleteAll(step.entries));

@@ -11,6 +11,7 @@ import { heapOfResults } from '../store/dedup-window.ts';
 import {
   bytesOfRead,
   checkRange,
+  countRange,
   isPlainRange,
   readRange,
   RECORD_BYTES,
@@ -57,6 +58,7 @@ export interface Plan {
 
 export type Step =
   | Exclude<KeyStep, { type: 'deleteRange' }>
+  | { readonly type: 'count'; readonly count: number }
   | { readonly type: 'deleteEntries'; readonly entries: readonly KeyEntry[] }
   /**
    * A machine command that has already run. `changes` is the number of keys that machines have
@@ -129,7 +131,7 @@ export class Planner {
       if (this.rejection !== undefined) break;
       if (op.type === 'txn') steps.push(yield* this.plan(op));
       else if (op.type === 'machine') steps.push(this.#call(op));
-      else if (op.type === 'range') steps.push(this.#noted(yield* this.#range(op)));
+      else if (op.type === 'range') steps.push(yield* this.#rangeStep(op));
       else if (op.type !== 'deleteRange') steps.push(this.#noted(this.#step(op)));
       else {
         this.rejection ??= this.#keys?.note(op);
@@ -193,6 +195,16 @@ export class Planner {
 
   #checkLock(key: ByteString): void {
     this.rejection ??= checkNotLocked(this.#context, key, this.#fences?.get(key));
+  }
+
+  /** Counts at the latest revision at once: later the index would include pending changes. */
+  *#rangeStep(query: RangeQuery): Steps<Step> {
+    const { state } = this.#context;
+    const step = this.#noted(yield* this.#range(query));
+    if (this.rejection !== undefined || !supports(state.level, 'countAtRevision')) return step;
+    const namesLatest = query.revision !== 0 && query.revision === state.store.revision;
+    if (!namesLatest || query.select?.countOnly !== true) return step;
+    return { type: 'count', count: (yield* countRange(state, query, UNLIMITED)).count };
   }
 
   *#range(query: RangeQuery): Steps<RangeQuery> {
