@@ -90,11 +90,15 @@ export interface CrashFault extends Timed {
    * connections close.
    */
   readonly power: boolean;
+  /** Set on real processes, which are only killed: unsynced writes stay. */
+  readonly isKill?: true;
 }
 
 /** All machines lose power at once. */
 export interface PowerLossFault extends Timed {
   readonly type: 'powerLoss';
+  /** Set on real processes, which are only killed: unsynced writes stay. */
+  readonly isKill?: true;
 }
 
 /** The process is paused (SIGSTOP, a blocked event loop) and then continues. */

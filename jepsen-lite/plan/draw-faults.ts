@@ -116,6 +116,7 @@ function forAnyProgram(dice: RandomSource, nodes: readonly string[], fault: Plan
     case 'clientCut':
       return fault.how === 'corrupt' ? { ...fault, how: 'frame' } : fault;
     case 'powerLoss':
+      return { ...fault, isKill: true };
     case 'slowLink':
       return fault;
     default:

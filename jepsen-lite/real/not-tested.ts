@@ -4,7 +4,6 @@ import { NOT_FOR_MACHINES } from './own-machine/own-machine.ts';
 import { isStoreModule } from './store-module.ts';
 
 const NOT_TESTED: string[] = [
-  'power loss: a killed process loses nothing that the system caches (crash images do that)',
   'messages lost, doubled or overtaking: TCP allows none of it, so connections break instead',
   'clusters whose nodes run different releases of Holdfast',
 ];
@@ -17,12 +16,21 @@ export const NOT_FOR_STORE_MODULES =
 export const NOT_FOR_HOLDERS =
   'pauses of lock holders, so a pass says nothing about lost locks (use simulate or run for that)';
 
+/** Says why power losses are left out, and what tests them. */
+export function powerLossOf(store: RealOptions['store']): string {
+  const fact = 'power loss: a killed process loses no unsynced write';
+  return store === 'memory'
+    ? fact
+    : `${fact} (npx jepsen-lite crash-images --store ${store} tests that)`;
+}
+
 /** @param noDiskFaults why disk faults cannot be injected, if they cannot */
 export function notTested(
   { machine, besides, store }: RealOptions,
   noDiskFaults: string | undefined,
 ): string[] {
   return [
+    powerLossOf(store),
     ...NOT_TESTED,
     ...(machine === undefined ? [] : NOT_FOR_MACHINES),
     ...(besides === undefined ? [] : [NOT_FOR_HOLDERS]),

@@ -27,7 +27,8 @@ export function drawRound(
   const mixed = ['one mix of', 'another mix of']
     .flatMap((mix) => drawFaults(diceFor(mix), targets))
     .map(can.loseJournal ? withoutJournal : withJournal)
-    .map(overTcp);
+    .map(overTcp)
+    .map(asKill);
   if (groups.includes('address')) mixed.push(...drawMoveOfAll(diceFor('moves of'), targets));
   if (groups.includes('memory') && can.fillMemory) {
     // Fill the memory only once, so that writes are accepted during most of the round.
@@ -49,4 +50,8 @@ function withJournal(fault: Fault): Fault {
 /** Turns about half of the disk damage faults into a deletion of the whole journal. */
 function withoutJournal(fault: Fault): Fault {
   return fault.type === 'damage' && fault.forMs % 2 === 1 ? { ...fault, how: 'journal' } : fault;
+}
+
+function asKill(fault: Fault): Fault {
+  return fault.type === 'crash' || fault.type === 'powerLoss' ? { ...fault, isKill: true } : fault;
 }

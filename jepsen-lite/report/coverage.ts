@@ -7,7 +7,7 @@ import { hadEffect } from './fault-text.ts';
 /** An event that happened fewer times than this is reported as too rare to count as tested. */
 const FEW = 3;
 
-export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
+const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
   partition: 'partitions',
   weather: 'bad network',
   slowLink: 'slow links',
@@ -40,6 +40,13 @@ export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
   upgrade: 'upgrades',
   raiseLevel: 'levels raised by an operator',
 };
+
+/** Only a simulated disk loses its unsynced writes. */
+export function faultWords(type: Fault['type'], { harness }: Pick<RunRecord, 'harness'>): string {
+  return type === 'powerLoss' && harness !== 'simulation'
+    ? 'kills of all nodes'
+    : FAULT_WORDS[type];
+}
 
 /** The labels of the snapshot counters in a run on real processes. */
 const SNAPSHOT_WORDS: Readonly<Record<string, string>> = {
@@ -80,13 +87,13 @@ export function withFaultCounts(
 /** What happened in a run on real processes, and what was too rare, in a few lines. */
 export function coverageLines(record: RunRecord): readonly string[] {
   const happened = faultCounts(record).filter(([, count]) => count > 0);
-  const faults = happened.map(([type, count]) => `${FAULT_WORDS[type]} (${count})`);
+  const faults = happened.map(([type, count]) => `${faultWords(type, record)} (${count})`);
   const snapshots = Object.entries(SNAPSHOT_WORDS).map(([name, words]) => {
     return `${words} (${record.sometimes[name] ?? 0})`;
   });
   const rare = rareOf(record);
   return [
-    `faults: ${faults.length === 0 ? 'none' : faults.join(', ')}`,
+    `faults with an effect: ${faults.length === 0 ? 'none' : faults.join(', ')}`,
     `snapshots: ${snapshots.join(', ')}`,
     // After a violation it does not matter what else was tested.
     ...(rare.length === 0 || record.violation !== undefined ? [] : [rareText(rare)]),
@@ -97,7 +104,10 @@ export function coverageLines(record: RunRecord): readonly string[] {
  * Returns the faults and snapshot events that a run on real processes had fewer than `FEW` times.
  */
 export function rareOf(record: RunRecord): readonly Rare[] {
-  const faults = faultCounts(record).map(([type, count]) => ({ what: FAULT_WORDS[type], count }));
+  const faults = faultCounts(record).map(([type, count]) => ({
+    what: faultWords(type, record),
+    count,
+  }));
   const snapshots = Object.entries(SNAPSHOT_WORDS).map(([name, words]) => {
     return { what: `snapshots ${words}`, count: record.sometimes[name] ?? 0 };
   });

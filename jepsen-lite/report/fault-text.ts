@@ -89,9 +89,10 @@ export function faultName(fault: Fault): string {
     case 'dns':
       return fault.fails ? 'DNS fails' : 'slow DNS';
     case 'crash':
-      return fault.power ? 'power lost' : 'crash';
+      if (!fault.power) return 'crash';
+      return fault.isKill ? 'silent crash' : 'power lost';
     case 'powerLoss':
-      return 'all lose power';
+      return fault.isKill ? 'all are killed' : 'all lose power';
     case 'clientPause':
       return fault.asleep === true ? 'client sleeps' : 'client pauses';
     case 'holderPause':

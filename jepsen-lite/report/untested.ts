@@ -3,7 +3,7 @@ import type { Fault } from '../faults/fault.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import { SITUATIONS_OF_FAULTS } from '../simulation/sometimes.ts';
 import { failingCalls } from '../simulation/vacuity.ts';
-import { FAULT_WORDS, rareOf } from './coverage.ts';
+import { faultWords, rareOf } from './coverage.ts';
 import { FAULT_FAMILIES, hadEffect } from './fault-text.ts';
 import { situationText } from './record-text.ts';
 
@@ -39,14 +39,14 @@ function unchecked({ results, history }: RunRecord): readonly string[] {
  * Lists the possible fault kinds that never took effect. The reasons appear elsewhere, below the
  * table of faults.
  */
-function absentFaults({ faults, possibleFaults }: RunRecord): readonly string[] {
+function absentFaults({ faults, possibleFaults, harness }: RunRecord): readonly string[] {
   const met = new Set(faults.filter(hadEffect).map(({ fault }) => fault.type));
   const possible = new Set(possibleFaults ?? (Object.keys(FAULT_FAMILIES) as Fault['type'][]));
   return [...possible]
     .filter((type) => !met.has(type))
     .map((type) => {
       const drawn = faults.filter(({ fault }) => fault.type === type).length;
-      return `${FAULT_WORDS[type]}${drawn === 0 ? '' : ` (drawn ${drawn}×, without effect)`}`;
+      return `${faultWords(type, { harness })}${drawn === 0 ? '' : ` (drawn ${drawn}×, without effect)`}`;
     });
 }
 

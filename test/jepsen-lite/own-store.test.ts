@@ -93,5 +93,6 @@ test("[REAL-420] real processes run on a user's store, and say what they leave o
   );
   assert.equal(status, 0, text);
   assert.match(text, /left out: torn ends and the loss of a journal/);
+  assert.match(text, /store: .+\n {2}checked: [^]*left out: power loss.*crash-images --store/);
   assert.equal(readFileSync(join(home, 'opened'), 'utf8').match(/\/[abc]$/gm)?.length, 3);
 });

@@ -99,7 +99,7 @@ test('[REAL-411] a run says how often faults and snapshots happened, and what wa
     'too rare to mean anything: wiped disks (0), pauses (0), ' +
     'snapshots received from another node (2)';
   assert.deepEqual(coverageLines(record), [
-    'faults: crashes (3)',
+    'faults with an effect: crashes (3)',
     'snapshots: saved (7), received from another node (2), that a node started from (3)',
     rare,
   ]);

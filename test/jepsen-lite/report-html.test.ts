@@ -150,6 +150,15 @@ test('a fault that was not carried out does not count', () => {
   assert.match(text, /without effect: there is no leader/);
 });
 
+test('[KIT-307] a kill of real processes is not called a power loss', () => {
+  const fault = { type: 'powerLoss', atMs: 0, forMs: 9, isKill: true } as const;
+  const faults = [{ fault, targets: ['n1'], fromMs: 0, toMs: 9 }];
+  const text = textOf(reportHtml({ ...sampleRecord(small), harness: 'real', faults }));
+  assert.match(text, /all are killed/);
+  assert.match(text, /kills of all nodes/);
+  assert.doesNotMatch(text, /lose power|power loss of all/);
+});
+
 test('[KIT-307] a fault is called by what it did to sockets', () => {
   const weather = { type: 'weather', atMs: 0, forMs: 9, loss: 0.1, duplicate: 0.2 } as const;
   const fault = overTcp({ ...weather, delayMs: 5, corrupt: 0 });

@@ -12,7 +12,7 @@ import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-gr
 import { stagesOfAll, type Stage } from '../../real/stages.ts';
 import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
-import { NOT_FOR_HOLDERS, NOT_FOR_STORE_MODULES } from '../../real/not-tested.ts';
+import { NOT_FOR_HOLDERS, NOT_FOR_STORE_MODULES, powerLossOf } from '../../real/not-tested.ts';
 import { isStoreModule } from '../../real/store-module.ts';
 import { runReal } from '../../real/run-real.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
@@ -135,10 +135,7 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
     if (outcomeOf(record) !== 'passed') shown ??= record;
     await writeHistory(record, historyFile(record, flags));
     printResult(record, format, signal.aborted);
-    if (test !== undefined && format !== 'json') printMachineNote(record, test);
-    if (isStoreModule(options.store) && format !== 'json') {
-      printText(`  left out: ${NOT_FOR_STORE_MODULES}`);
-    }
+    if (format !== 'json') printScope(record, options.store, test);
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
   progress.end(`${tally.runs} of ${counted(stages.length, 'run')} done`);
@@ -160,6 +157,17 @@ function printResult(record: RunRecord, format: Format, isInterrupted: boolean):
   printText(`  ${healingLine(record)}`);
   for (const line of [...coverageLines(record), ...idleFaultLines(record)]) printText(`  ${line}`);
   if (outcomeOf(record) !== 'passed') printText(`  a similar run: ${record.replay}`);
+}
+
+/** Says what the run has tested, and what not. */
+function printScope(record: RunRecord, store: RealOptions['store'], test: OwnTest): void {
+  printText(`  store: ${store}`);
+  for (const { promise, verdict } of record.results) {
+    printText(`  ${verdict.type === 'unknown' ? 'not decided' : 'checked'}: ${promise}`);
+  }
+  if (test !== undefined) printMachineNote(record, test);
+  if (isStoreModule(store)) printText(`  left out: ${NOT_FOR_STORE_MODULES}`);
+  printText(`  left out: ${powerLossOf(store)}`);
 }
 
 function printMachineNote(record: RunRecord, test: MachineTest | ClusterTest): void {
