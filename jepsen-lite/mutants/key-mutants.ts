@@ -1,7 +1,25 @@
-/** Bugs in the calls that set or keep the TTL of a key, and in `update`. */
+/** Bugs in the calls on keys: in their TTLs, their locks and their watches. */
 import type { Mutant } from './mutant.ts';
 
 export const keyMutants: readonly Mutant[] = [
+  {
+    id: 'delete-under-lock',
+    breaks: "a delete ignores another session's lock",
+    foundBy: 'workload',
+    file: 'src/registry/commands/keys.js',
+    text: 'checkKnownKey(key, state, exists) ?? checkNotLocked(context, key, command.fence)',
+    replacement: 'checkKnownKey(key, state, exists)',
+    workload: 'registry',
+  },
+  {
+    id: 'slow-watcher',
+    breaks: 'a slow watcher misses one revision when it falls back to the history',
+    foundBy: 'workload',
+    file: 'src/server/watches/watch-hub.js',
+    text: 'watcher.next = Math.max(watcher.next, next);',
+    replacement: 'watcher.next = Math.max(watcher.next, next + 1);',
+    workload: 'registry',
+  },
   {
     id: 'counter-ttl',
     breaks: 'an increment creates its key without the TTL',

@@ -21,7 +21,7 @@ import {
 } from '../../src/registry/index.ts';
 import type { RegistryLimits, Revision, Rights } from '../../src/registry/index.ts';
 import type { RegistryView } from '../../src/registry/registry-view.ts';
-import { RegistryService } from '../../src/server/index.ts';
+import { RegistryService, type ServiceLimits } from '../../src/server/index.ts';
 import {
   checkMachines,
   hostedMachinesOf,
@@ -173,6 +173,7 @@ function etcdNodeOf(registry: WatchedRegistry, service: RegistryService): EtcdNo
 export function registryApplication(
   limits: Partial<RegistryLimits>,
   machines: Machines = {},
+  serviceLimits: Partial<ServiceLimits> = {},
 ): Application {
   const registry = new WatchedRegistry({
     limits,
@@ -208,6 +209,7 @@ export function registryApplication(
       const service = new RegistryService({
         node,
         registry,
+        limits: serviceLimits,
         clusterName: CLUSTER_NAME,
         environment: incarnation,
         maintain: (action, options) => maintenance.maintain(action, options),

@@ -3,12 +3,14 @@ import { FIRST_LEVEL, levelFor, NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { NodeSettings } from '../../src/node/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
+import type { ServiceLimits } from '../../src/server/index.ts';
 import { drawExtras, REPEATS, rotatedExtras, type Extra } from '../faults/extras.ts';
 import { MAX_RATE_DRIFT } from '../faults/draw-faults.ts';
 import { onlyKinds, SIMULATED_GROUPS, type SimulatedGroup } from '../faults/simulated-groups.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { RandomSource, randomFor } from './random.ts';
 import { turnOf } from './rotation.ts';
+import { drawSmallBuffers } from './small-buffers.ts';
 import {
   drawWorkloads,
   MIXED_WORKLOAD,
@@ -33,6 +35,7 @@ export interface Configuration {
   readonly faultsMs: number;
   readonly settings: Partial<NodeSettings>;
   readonly limits: Partial<RegistryLimits>;
+  readonly serviceLimits?: Partial<ServiceLimits> | undefined;
   readonly client: RegistryOptions;
   readonly network: { readonly minLatencyMs: number; readonly maxLatencyMs: number };
   /** The disk of each initial member. */
@@ -250,6 +253,7 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     ...drawn,
     ...(names.length > 1 && { mix: drawMix(dice, names, counts, slowness, drawn.faultsMs) }),
     ...(hasOlder && drawLevels(ofLevels, drawn, names.includes(JOBS))),
+    ...(names.includes('registry') && { serviceLimits: drawSmallBuffers(seed) }),
     ...(extras.length > 0 && { extras }),
     ...(faultGroups !== undefined && { faultGroups }),
     ...(own !== undefined && { pace: 1, trustsClocks: own.trustsClocks }),

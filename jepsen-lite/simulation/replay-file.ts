@@ -173,6 +173,7 @@ const drawnFields = z.looseObject({
   faultsMs: ms,
   settings: z.record(z.string(), z.union([z.number(), z.boolean()])),
   limits: z.record(z.string(), z.number()),
+  serviceLimits: z.record(z.string(), z.number().positive()).optional(),
   client: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])),
   network: z.object(latencies),
   disks: z.array(z.object({ ...latencies, isSynchronous: z.boolean() })),

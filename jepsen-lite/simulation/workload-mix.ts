@@ -33,10 +33,14 @@ export const NEED_NEWEST: readonly string[] = [
   'extremes',
   'holds',
   'jobs',
+  'registry',
 ];
 
 /** Workloads that have a cluster to themselves: they replace the registry, or stop nodes. */
 const ALONE = ['commands', 'holds', 'jobs'];
+
+/** These run only by name, since `registry` checks all that they do. */
+const COVERED = ['compare-and-swap'];
 
 /** A seed that is kept for some workloads, so that their situations occur at fixed intervals. */
 export interface ReservedTurn {
@@ -85,6 +89,7 @@ const CONFLICTS: readonly (readonly string[])[] = [
 /** A workload has its turn in one run in this many. */
 const PERIOD = 2;
 const PERIODS: Readonly<Record<string, number>> = {
+  registry: 1,
   // Their large states slow down every snapshot of the run.
   set: 6,
   extremes: 12,
@@ -112,7 +117,7 @@ export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[
   const hasBadClocks = reserved.length === 0 && isDue(seed, 'bad clocks', BAD_CLOCKS_PERIOD);
   const suitable = Object.keys(simulatedWorkloads).filter((name) => {
     const { mustFail, trustsClocks, machines } = simulatedWorkloads[name]!();
-    if (mustFail !== undefined || ALONE.includes(name)) return false;
+    if (mustFail !== undefined || ALONE.includes(name) || COVERED.includes(name)) return false;
     if (upgrade === 'any' && machines !== undefined) return false;
     return !(hasBadClocks && trustsClocks === true) && !(hasOlder && NEED_NEWEST.includes(name));
   });

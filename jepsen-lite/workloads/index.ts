@@ -20,6 +20,7 @@ import { outcomesWorkload } from './outcomes.ts';
 import { ownKeysWorkload } from './own-keys.ts';
 import { readWriteLockWorkload } from './read-write-lock.ts';
 import { etcdWorkload, leaseWorkload, registerWorkload } from './register.ts';
+import { registryWorkload } from './registry.ts';
 import { renewalsWorkload } from './renewals.ts';
 import { rightsWorkload } from './rights.ts';
 import { semaphoreWorkload } from './semaphore.ts';
@@ -56,6 +57,7 @@ export const workloads: Readonly<Record<string, CreateWorkload>> = {
   'machine-bank': machineBankWorkload,
   'machine-timers': machineTimersWorkload,
   rights: rightsWorkload,
+  registry: registryWorkload,
 };
 
 /** All of `workloads`, plus those that only simulated nodes can run. */

@@ -40,7 +40,8 @@ test('[KIT-770] seeds choose several workloads, and each workload and extra come
   const names = drawn.flatMap((one) => sharesOf(one).map(({ workload }) => workload));
   assert.ok(names.length > 5 * SEEDS.length, `${names.length} workloads`);
   for (const [name, create] of Object.entries(simulatedWorkloads)) {
-    assert.equal(names.includes(name), create().mustFail === undefined, name);
+    const isInMix = create().mustFail === undefined && name !== 'compare-and-swap';
+    assert.equal(names.includes(name), isInMix, name);
   }
   for (const extra of EXTRAS) {
     assert.ok(

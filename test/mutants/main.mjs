@@ -1,7 +1,7 @@
 /**
  * Mutation testing: `npm run test:mutants -- --seed 1`. It changes the built code mechanically, one
  * place at a time, and reports the changes that no test notices. See
- * docs/fault-testing/mutation-testing.md.
+ * docs/internals/workloads/mutation-testing.md.
  */
 import { Command, InvalidArgumentError } from 'commander';
 import { Build } from './build.mjs';

@@ -138,8 +138,8 @@ export interface RegistryRecord {
    */
   readonly ttlMs: number | undefined;
   /**
-   * The holder of the lock with the key's name. Undefined when the lock is free, in the results of
-   * `changes`, and in watch events.
+   * The holder of the lock with the key's name. Undefined when the lock is free, shared or a
+   * semaphore, in the results of `changes`, and in watch events.
    */
   readonly lock: LockRef | undefined;
   /** Id of the node that received the last write of the key. */

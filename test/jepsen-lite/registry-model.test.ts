@@ -1,0 +1,68 @@
+/** The workload `registry` on a node without faults, and its model on altered histories. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { registryModel } from '../../jepsen-lite/checkers/registry/registry.ts';
+import type { Operation } from '../../jepsen-lite/history/operation.ts';
+import { randomFor } from '../../jepsen-lite/simulation/random.ts';
+import { ClientRecord, OperationRecorder } from '../../jepsen-lite/workloads/client-record.ts';
+import { registryWorkload } from '../../jepsen-lite/workloads/registry.ts';
+import type { WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
+import { op, testService } from '../../src/index.ts';
+import { VirtualService } from '../embed/support/virtual-service.ts';
+
+class Recorder extends OperationRecorder {
+  nowNs = () => this.size;
+}
+
+async function historyOf(seed: number, operations: number): Promise<Operation[]> {
+  const rig = new VirtualService();
+  const recorder = new Recorder();
+  const client = new ClientRecord(recorder, 'test');
+  const context: WorkloadContext = {
+    registry: rig.other.registry,
+    machine: () => assert.fail('it has no machine'),
+    node: 'test',
+    random: randomFor(seed, 'calls'),
+    pause: (ms) => rig.sleep(4 * ms),
+    stopped: () => recorder.size > operations,
+    invoke: client.invoke.bind(client),
+    note: client.note.bind(client),
+  };
+  await rig.time.until(registryWorkload().run(context, 0));
+  return JSON.parse(JSON.stringify(recorder.history()));
+}
+
+const history = await historyOf(1, 2_000);
+
+test('[KIT-90] the registry agrees with the model', () => {
+  const verdict = registryModel.check(history);
+  assert.equal(verdict.type, 'ok', JSON.stringify(verdict));
+  const { calls = 0, rejections = 0, events = 0 } = verdict.checked;
+  assert.ok(calls > 400 && rejections > 100 && events > 200, JSON.stringify(verdict));
+});
+
+test('[KIT-90] the model finds a wrong result, rejection, change and event', () => {
+  const changes: [f: string, text: RegExp, replacement: string, message: RegExp][] = [
+    ['put', /"version":1/, '"version":2', /must return/],
+    ['delete', /"error":"locked"/, '"error":"not-held"', /must fail with locked/],
+    ['read-changes', /"cause":"expired"/, '"cause":"request"', /nothing explains/],
+    ['watched', /"revision":\d+/, '"revision":0', /the watch got/],
+  ];
+  for (const [f, text, replacement, message] of changes) {
+    const altered = history.map((one) =>
+      one.f === f ? JSON.parse(JSON.stringify(one).replace(text, replacement)) : one,
+    );
+    assert.match(Object(registryModel.check(altered)).message, message);
+  }
+});
+
+test("[REG-53] a count at the latest revision leaves out its transaction's writes", async () => {
+  await using node = testService();
+  const { modRevision: revision } = await node.registry.put('a', '');
+  const operations = [op.put('b', ''), op.count({ revision }), op.count()];
+  const { results } = await node.registry
+    .txn()
+    .then(...operations)
+    .commit();
+  assert.deepEqual(results.slice(1), [1, 2]);
+});
