@@ -4,12 +4,18 @@
  *
  *     none or explained ──it is lost beside other repeats──> unexplained: it runs alone
  *     unexplained ──another such job is lost alone──> explained: it runs with others
+ *     unexplained, as one of many ──another such job succeeds──> explained, only once
  *     any ──it is lost as the only repeat──> none: `attempts` and `lostRuns` apply
  */
 import { fail, giveBack } from './outcomes.ts';
 import type { Queues } from './queues.ts';
 import { addedAt, idOf, jobsIn, Lane, type Job } from './state.ts';
 import { allRepeatsOf, HEAD_START_MS, runsAlone } from './trials.ts';
+
+/** So few jobs run alone: that takes less time than another crash would. */
+const FEW = 4;
+/** How many processes a job has lost after its first shared loss. */
+const FIRST_SHARED = 2;
 
 /** The loss of one worker. */
 export interface Loss {
@@ -59,6 +65,16 @@ function explainLosses(queues: Queues, names: readonly string[]): void {
   for (const job of names.flatMap((name) => Array.from(jobsIn(queues.state, name, Lane.lost)))) {
     if (job.sharedLoss === 'unexplained') queues.change(job, { sharedLoss: 'explained' });
   }
+}
+
+/** Call it after a success. No job may be at fault, so each one frees two others from waiting. */
+export function widenTrial(queues: Queues, done: Job): void {
+  if (done.sharedLoss === undefined) return;
+  const waiting = Array.from(jobsIn(queues.state, done.queue, Lane.lost)).filter(
+    ({ sharedLoss, lost }) => sharedLoss === 'unexplained' && lost === FIRST_SHARED,
+  );
+  if (done.sharedLoss === 'unexplained' && waiting.length <= FEW) return;
+  for (const job of waiting.slice(0, 2)) queues.change(job, { sharedLoss: 'explained' });
 }
 
 /** It adds no property, since the stored jobs of earlier levels must keep their shape. */

@@ -7,6 +7,7 @@ import { JOB_LIMITS, LAST_DATE, RejectedCall } from '../registry/index.ts';
 import type { ClaimedJob, JobClaims } from '../registry/index.ts';
 import { fields, list, malformed, oneOf, queueName, text, whole } from './input.ts';
 import type { Fields } from './input.ts';
+import { widenTrial } from './losses.ts';
 import { fail, giveBack, succeed } from './outcomes.ts';
 import type { Queues } from './queues.ts';
 import { fireRepeats, planRepeats } from './repeats.ts';
@@ -80,8 +81,10 @@ function endRun(queues: Queues, end: unknown): string | undefined {
   const isOwn = lane === Lane.running && at === call.session;
   if (!isOwn && call.denial('write', queue) !== undefined) return undefined;
   if (state.trial.token === token) state.trial = NO_TRIAL;
-  if (outcome === 'done') succeed(queues, job, detail);
-  else if (outcome === 'returned') giveBack(queues, job, delay === 0 ? undefined : retryAt);
+  if (outcome === 'done') {
+    succeed(queues, job, detail);
+    widenTrial(queues, job);
+  } else if (outcome === 'returned') giveBack(queues, job, delay === 0 ? undefined : retryAt);
   else {
     const isLast = outcome === 'dead' || job.attempt >= state.policies.get([queue, at])!.attempts;
     fail(queues, job, {

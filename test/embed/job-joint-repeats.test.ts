@@ -86,6 +86,25 @@ test('[JOB-37] after a shared loss jobs run alone, newest first, until one is at
   assert.deepEqual([rig.claim(5), rig.queue.dead], [[ids[2]], 1], 'a second job is at fault');
 });
 
+test('[JOB-37] after a shared loss successes double the runs, and a fault stops that', () => {
+  for (const faulty of [undefined, 90]) {
+    const { rig, ids } = crashed(100);
+    const sizes: number[] = [];
+    let session = 2;
+    rig.claim(session, { count: 100 });
+    lose(rig, session++);
+    for (let turn = 0; turn < 20 && rig.queue.waiting > 0; turn++) {
+      rig.date += 3_000;
+      const { runs } = rig.sync(session, { count: 100 });
+      sizes.push(runs.length);
+      if (runs.some(([id]) => ids.indexOf(id) === faulty)) lose(rig, session++);
+      else rig.claim(session, { count: 0 }, runs.map(done));
+    }
+    if (faulty === undefined) assert.deepEqual(sizes, [1, 2, 4, 8, 16, 32, 37]);
+    else assert.deepEqual([session - 1, rig.queue.dead, rig.queue.succeeded], [4, 1, 99]);
+  }
+});
+
 test('[JOB-37] the newest job of all queues goes first', () => {
   const rig = new Rig();
   const [, newest] = [rig.add(), rig.add('1', 'r')];
