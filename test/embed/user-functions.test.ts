@@ -319,6 +319,12 @@ test('[SHUTDOWN-32] a running function may take another lock at any time', async
   assert.equal(counts.done, 1);
 });
 
+test('[SHUTDOWN-30] the last function of a shutdown may hold a list of locks', async () => {
+  const { rig, registry, shutDown } = await shop();
+  const transfer = registry.withLock(['a', 'b'], () => rig.sleep(1_000).then(() => 'done'));
+  assert.deepEqual(await Promise.all([shutDown(), transfer]), [1, 'done']);
+});
+
 test('[SHUTDOWN-32] a standby does not delay a shutdown', async () => {
   const { rig, pay, shutDown } = await shop();
   await rig.time.until(rig.other.registry.acquire('a'));

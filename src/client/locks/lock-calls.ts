@@ -114,9 +114,12 @@ export class LockCalls {
       failure = error;
       throw error;
     } finally {
-      functions.delete(counted);
       const wasBlocked = beganBlocking || (environment.stallSince?.(begunAtMs) ?? 0) > 0;
-      await this.#endAll(holds, (hold) => this.#endAfterFunction(hold, wasBlocked, failure));
+      await this.#endAll(holds, (hold) => {
+        // A close that waits for the function would abort the holds whose end has not begun.
+        if (hold === holds[0]) functions.delete(counted);
+        return this.#endAfterFunction(hold, wasBlocked, failure);
+      });
     }
   }
 
