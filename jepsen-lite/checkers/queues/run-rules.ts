@@ -164,7 +164,10 @@ export const attemptsAreCounted: Rule<JobsView> = ({ eras, runs }) => {
   if (extra) return about(`${nameOf(extra)} began, of ${POLICY.attempts} attempts`, extra);
   return first(eras.flatMap(repeatsIn), ([run, next]) => {
     // A last attempt is repeated if it was lost beside other repeats.
-    const mayBeSpared = run.attempt === POLICY.attempts && !run.isCalm;
+    const isLast = run.attempt === POLICY.attempts;
+    // If a stopping process cannot report the end, the cluster takes the run for a killed drain.
+    const wasStopping = (run.stop?.call ?? Infinity) < next.begin.call;
+    const mayBeSpared = !run.isCalm && (isLast || wasStopping);
     const least = run.attempt + (mayBeSpared || mayBeDrained(run, next) ? 0 : 1);
     if (run.isCalm ? next.attempt === least : next.attempt >= least) return undefined;
     return about(`${nameOf(next)} followed ${nameOf(run)}`, run, next);
