@@ -12,8 +12,10 @@ export const DEFAULT_STOP_TIMEOUT_MS = 10_000;
 
 /** The longest time of each short step. */
 export const STOP_STEP_MS = {
-  /** A function of the user that has begun late in the drain ends. Then its signal aborts. */
+  /** The last part of the drain, in which a closing client begins only nested functions. */
   lateFunction: 4_000,
+  /** The caller of the last function makes its next calls, such as the job for a receipt. */
+  followUp: 300,
   /** A function of the user ends after its signal has aborted. Then it is abandoned. */
   abortedFunction: 2_000,
   /** The node records which effects were cut off. */

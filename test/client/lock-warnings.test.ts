@@ -92,3 +92,14 @@ test('[LOCK-123] a long wait warns once, and names the lock and its holder', asy
     assert.equal(warnings.length, 2);
   }
 });
+
+test('[LOCK-123] long waits for many locks give few lines, which count the others', async () => {
+  const { time, registry, another, warnings } = warned();
+  const names = Array.from({ length: 15 }, (_, i) => `k${i}`);
+  const holder = another();
+  await time.until(Promise.all(names.map((name) => holder.acquire(name))));
+  for (const name of names) void registry.acquire(name);
+  await time.advance(11_000);
+  assert.equal(warnings.length, 10);
+  assert.match(warnings.join(), /5 more like it suppressed/);
+});

@@ -267,3 +267,7 @@ test('[API-961] op.list and op.count check their options', () => {
     assert.throws(() => op.count(options), { code: 'invalid-argument' });
   }
 });
+
+test('[API-74] compare.held says how to name one lock of a list', () => {
+  assert.throws(() => compare.held({ session: 1, tokens: [1, 2] } as never), /tokens\[i\]/);
+});

@@ -385,3 +385,13 @@ test('[JOB-5] retryDelay gets the error', async () => {
   await jobs.advance('1m');
   assert.deepEqual(seen, ['a at 0', 'a at 7', 'a at 21']);
 });
+
+test('[JOB-5] retryDelay may return undefined for the default', async (t) => {
+  const { jobs, queue, seen, note } = begin();
+  const { mock } = t.mock.method(process, 'emitWarning');
+  const options = { ...quiet, attempts: 2, retryDelay: () => undefined };
+  queue.work((data) => note(data) && Promise.reject(new Error('7')), options);
+  await queue.add('a');
+  await jobs.advance('2s');
+  assert.deepEqual([seen.length, mock.callCount()], [2, 0]);
+});

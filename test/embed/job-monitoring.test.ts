@@ -39,6 +39,8 @@ test('[JOB-41] metrics appear with the first job, and hide names from guests', a
   assert.doesNotMatch(await scrape(), /holdfast_(?:job|schedule)/);
   const mails = node.jobs.queue<boolean>('mails');
   mails.work((isGood) => assert.ok(isGood), { attempts: 1, onError: () => undefined });
+  node.jobs.queue('idle').work(() => undefined);
+  assert.match(await scrape(), /^holdfast_process_job_failures_total\{queue="idle"\} 0/m);
   for (const isGood of [true, true, false]) await mails.add(isGood);
   await mails.add(true, { delay: '1h' });
   await node.jobs.queue('bills').add(1);

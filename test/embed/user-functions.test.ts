@@ -325,6 +325,15 @@ test('[SHUTDOWN-30] the last function of a shutdown may hold a list of locks', a
   assert.deepEqual(await Promise.all([shutDown(), transfer]), [1, 'done']);
 });
 
+test('[SHUTDOWN-32] a slow function that begins late ends, and so does its follow-up', async () => {
+  const { rig, registry, shutDown } = await shop();
+  const pay = async () => {
+    await registry.withLock('a', () => rig.sleep(5_900));
+    return await registry.increment('receipts');
+  };
+  assert.deepEqual(await Promise.all([pay(), pay(), shutDown()]), [1, 2, 12]);
+});
+
 test('[SHUTDOWN-32] a standby does not delay a shutdown', async () => {
   const { rig, pay, shutDown } = await shop();
   await rig.time.until(rig.other.registry.acquire('a'));

@@ -71,8 +71,11 @@ export interface WorkOptions<Data = unknown> {
   /** Retries a job until this time has passed since its first failure. */
   readonly retryFor?: Duration | undefined;
   readonly keep?: KeepOptions | undefined;
-  /** The delay after a failed attempt. By default it doubles from 1 s to 1 h, with jitter. */
-  readonly retryDelay?: Duration | ((attempt: number, error: unknown) => Duration) | undefined;
+  /** The delay after a failed attempt. If undefined, it doubles from 1 s to 1 h, with jitter. */
+  readonly retryDelay?:
+    | Duration
+    | ((attempt: number, error: unknown) => Duration | undefined)
+    | undefined;
   /**
    * A run that takes longer has failed. Without this option, its signal aborts after 15 min, or 1 h
    * for a schedule, but the run lasts until its handler ends, for up to a day.

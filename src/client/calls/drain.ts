@@ -17,12 +17,11 @@ export interface WaitingCall {
 }
 
 export interface Drain {
-  /** Calls that have waited since before this time are standbys, and are not awaited. */
-  readonly standbyMs: number;
-  /** The end of `drainTimeout`. */
+  /** The option `drainTimeout`, and its end. */
+  readonly forMs: number;
   readonly untilMs: number;
-  /** The least time that a function gets from its beginning. */
-  readonly leastMs: number;
+  /** Queued calls are awaited until this time. */
+  readonly queuesMs: number;
   /** When the latest function has had its time. All get that, since one may be its caller. */
   readonly endMs: number;
   /** The later steps of the stop need the time after this. */
@@ -33,9 +32,9 @@ export interface Drain {
 
 export function drainFrom(nowMs: number, forMs: number, atMostMs: number): Drain {
   return {
-    standbyMs: nowMs - forMs,
+    forMs,
     untilMs: nowMs + forMs,
-    leastMs: Math.min(STOP_STEP_MS.lateFunction, forMs / 2),
+    queuesMs: nowMs + forMs - Math.min(STOP_STEP_MS.lateFunction, forMs / 2),
     endMs: nowMs + forMs,
     limitMs: nowMs + atMostMs,
     lastStartMs: Infinity,
@@ -48,7 +47,11 @@ export function withFunction(drain: Drain, begun: Begun): Drain {
 
 /** The close follows requests, jobs and effects, which may take locks for as long as they run. */
 export function closingAt(drain: Drain, nowMs: number): Drain {
-  return { ...drain, lastStartMs: Math.max(nowMs, drain.untilMs - drain.leastMs) };
+  return { ...drain, lastStartMs: Math.max(nowMs, drain.queuesMs) };
+}
+
+export function withoutStarts(drain: Drain): Drain {
+  return { ...drain, lastStartMs: -Infinity };
 }
 
 /** Whether the function of a call that is not known to be nested may begin. */
@@ -66,10 +69,12 @@ export function admits(
 
 /** Returns until when the close waits for these calls. */
 export function awaitedUntilMs(drain: Drain, waiting: Iterable<WaitingCall>): number {
-  const hasCall = Array.from(waiting).some(({ calledAtMs }) => calledAtMs > drain.standbyMs);
-  return hasCall ? drain.untilMs - drain.leastMs : -Infinity;
+  // A call that had waited longer than `drainTimeout` at the signal is a standby.
+  const standbyMs = drain.untilMs - 2 * drain.forMs;
+  const hasCall = Array.from(waiting).some(({ calledAtMs }) => calledAtMs > standbyMs);
+  return hasCall ? drain.queuesMs : -Infinity;
 }
 
-function endOf({ untilMs, leastMs, limitMs }: Drain, { begunAtMs }: Begun): number {
-  return Math.max(untilMs, Math.min(begunAtMs + leastMs, limitMs));
+function endOf({ untilMs, forMs, limitMs }: Drain, { begunAtMs }: Begun): number {
+  return Math.max(untilMs, Math.min(begunAtMs + forMs, limitMs));
 }

@@ -3,8 +3,15 @@ import { STOP_STEP_MS, type LogFields } from '../../base/index.ts';
 import { callGuarded } from '../../system/index.ts';
 import { registryClosed } from '../link/errors.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { settledWithin, sharedController } from '../time/waiting.ts';
-import { admits, awaitedUntilMs, closingAt, drainFrom, withFunction } from './drain.ts';
+import { pause, settledWithin, sharedController } from '../time/waiting.ts';
+import {
+  admits,
+  awaitedUntilMs,
+  closingAt,
+  drainFrom,
+  withFunction,
+  withoutStarts,
+} from './drain.ts';
 import type { Begun, Drain, WaitingCall } from './drain.ts';
 
 /** A function of `withLock` or `lead`, an `onError`, or a handler that has lost its job. */
@@ -108,6 +115,8 @@ export class RunningFunctions {
   async finishDrain(): Promise<void> {
     this.#drain &&= closingAt(this.#drain, this.#environment.now());
     await this.#waitUntil(() => this.#awaitedUntilMs);
+    this.#drain &&= withoutStarts(this.#drain);
+    if (this.#running.size === 0) await pause(STOP_STEP_MS.followUp, this.#environment, undefined);
     const remedy = 'End it sooner, or raise shutdown.drainTimeout';
     for (const { description, fields } of this.#running.keys()) {
       this.#environment.warn?.(`${description} has outlasted the drain. ${remedy}`, fields);

@@ -26,12 +26,19 @@ const lockWaits = new Histogram(
 );
 let lockWaiters = 0;
 
-export function countAttempt(queue: string, durationMs: number, hasFailed: boolean): void {
+/** Creates the series of failures, so that Prometheus sees the first one as an increase. */
+export function declareQueue(queue: string): void {
   if (queues.size < MAX_QUEUES) queues.add(queue);
-  const label = queues.has(queue) ? queue : '';
-  jobDurations.observe(label, durationMs / 1000);
-  // A success creates the series, so that Prometheus sees the first failure as an increase.
-  jobFailures.add(label, hasFailed ? 1 : 0);
+  jobFailures.add(labelOf(queue), 0);
+}
+
+export function countAttempt(queue: string, durationMs: number, hasFailed: boolean): void {
+  jobDurations.observe(labelOf(queue), durationMs / 1000);
+  if (hasFailed) jobFailures.add(labelOf(queue), 1);
+}
+
+function labelOf(queue: string): string {
+  return queues.has(queue) ? queue : '';
 }
 
 /** Returns the function that ends the wait. */

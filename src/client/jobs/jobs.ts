@@ -9,6 +9,7 @@ import type { JobHandler, JobOptions, JobQueue, JobRun, Jobs, JobState } from '.
 import type { ListJobsOptions, QueueDetails, QueueOptions } from '../api/jobs.ts';
 import type { ScheduleDetails, WorkOptions } from '../api/jobs.ts';
 import type { ReadOptions } from '../api/keys.ts';
+import { declareQueue } from '../calls/work-metrics.ts';
 import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { foundJob, withStoredText } from './data.ts';
@@ -129,6 +130,7 @@ export class ClientJobs implements Jobs {
 
   #handle(settings: WorkSettings): JobHandler {
     const queue = this.worker.add(settings, this.replacesHandlers);
+    declareQueue(settings.name);
     const stop = async (options?: StopOptions): Promise<void> => {
       const drainMs = drainOf(options);
       if (queue.settings === settings) await this.awaitStop(this.worker.remove(queue, drainMs));

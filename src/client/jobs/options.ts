@@ -91,10 +91,10 @@ export function workSettings(
   if (onError !== undefined) checkFunction(onError, 'onError');
   const isFixed = retryDelay !== undefined && typeof retryDelay !== 'function';
   const fixedMs = isFixed ? durationOrZero(retryDelay, 'retryDelay') : undefined;
-  const givenMs = (attempt: number, error: unknown): number | undefined =>
-    typeof retryDelay === 'function'
-      ? durationOrZero(retryDelay(attempt, error), 'retryDelay')
-      : fixedMs;
+  const givenMs = (attempt: number, error: unknown): number | undefined => {
+    const delay = typeof retryDelay === 'function' ? retryDelay(attempt, error) : undefined;
+    return delay === undefined ? fixedMs : durationOrZero(delay, 'retryDelay');
+  };
   return {
     name,
     schema,

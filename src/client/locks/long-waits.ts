@@ -9,6 +9,8 @@ import { textOf } from '../values/records.ts';
 const LONG_MS = 10_000;
 /** After a warning, other waits for that lock cause none for this time. */
 const QUIET_MS = 60_000;
+/** At most so many locks are named in that time. */
+const MAX_NAMED = 10;
 const REMEDY =
   'If the holder waits for this call, neither ends: set `wait`, ' +
   'and take several locks with withLock([a, b], fn)';
@@ -17,6 +19,8 @@ export class LongWaits {
   readonly #calls: RegistryCalls;
   /** By lock, the earliest first. */
   readonly #quietUntilMs = new Map<ByteString, number>();
+  /** The long waits without a warning since the last one. */
+  #suppressed = 0;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
@@ -35,13 +39,22 @@ export class LongWaits {
       if (untilMs > nowMs) break;
       this.#quietUntilMs.delete(one);
     }
-    if (this.#quietUntilMs.has(name)) return;
+    if (this.#quietUntilMs.has(name) || this.#quietUntilMs.size >= MAX_NAMED) {
+      this.#suppressed++;
+      return;
+    }
     this.#quietUntilMs.set(name, nowMs + QUIET_MS);
     const lock = textOf(name);
     const holder = await holderOf(this.#calls, name).catch(() => undefined);
     const held = holder === undefined ? 'whose holder is unknown' : `held by ${holder}`;
     const fact = `a call has waited ${LONG_MS / 1_000} s for lock '${lock}', ${held}`;
-    environment.warn?.(`${fact}. ${REMEDY}`, { lock });
+    const suppressed = this.#suppressed;
+    this.#suppressed = 0;
+    const note = suppressed === 0 ? '' : ` (${suppressed} more like it suppressed)`;
+    environment.warn?.(`${fact}. ${REMEDY}${note}`, {
+      lock,
+      ...(suppressed > 0 && { suppressed }),
+    });
   }
 }
 

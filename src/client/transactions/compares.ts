@@ -90,6 +90,10 @@ export const compare = {
    * lock's name is not text, give `name` as bytes.
    */
   held: (lock: LockHandle): Comparison => {
+    if ('tokens' in Object(lock)) {
+      const remedy = 'for each lock of a list, pass { name, session, token: tokens[i] }';
+      throw new HoldfastError('invalid-argument', `compare.held takes one lock: ${remedy}`);
+    }
     const name = encodeKey(lock?.name, 'lock');
     const entryKey = queueKey(name, wholeNumber(lock.session, 'session') as SessionId);
     const equal = { operator: 'equal', operand: wholeNumber(lock.token, 'token') } as const;
