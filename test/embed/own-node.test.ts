@@ -154,6 +154,16 @@ test('[SERVICE-62] a follower serves its own reads, unless its state will not do
   }
   assert.equal(await isDirect(() => leader.registry.get('a')), false);
 
+  const watch = registry.watch({ prefix: 'config/' });
+  await watch.started;
+  for (let i = 0; i < 20; i++) {
+    const put = leader.registry.put(`config/${i}`, '');
+    const { value: event } = await watch[Symbol.asyncIterator]().next();
+    assert.ok(await registry.get(event.key, { consistency: 'local' }), 'it follows the event');
+    await put;
+  }
+  await watch.close();
+
   await leader.quarantine(follower.id);
   assert.equal(await isDirect(local), false);
   assert.equal((await registry.get('a'))?.text(), 'own 19');

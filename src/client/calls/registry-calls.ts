@@ -416,6 +416,11 @@ export class RegistryCalls {
 
   noteRevision(revision: number): void {
     this.#lastRevision = revision;
+    this.noteSeen(revision);
+  }
+
+  /** Also takes the revisions of watch events, which may be long past. */
+  noteSeen(revision: number): void {
     if (revision > this.seenRevision) this.seenRevision = revision;
   }
 }

@@ -222,6 +222,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   }
 
   #started(revision: number): void {
+    this.#options.calls.noteSeen(revision);
     if (this.#next === 0) this.#next = Math.max(revision, this.#options.seenRevision) + 1;
     this.#resolveStarted({ revision: this.#next - 1 });
     this.#clusterId = this.#options.calls.link.clusterId ?? '';
@@ -243,6 +244,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       if (revision.revision < this.#next) continue;
       if (revision.events.length > 0) after ??= this.#next - 1;
       this.#next = revision.revision + 1;
+      this.#options.calls.noteSeen(revision.revision);
       this.#options.append(items, revision);
     }
     this.#bufferedBytes += bytes;
