@@ -46,7 +46,8 @@ function absentFaults({ faults, possibleFaults, harness }: RunRecord): readonly 
     .filter((type) => !met.has(type))
     .map((type) => {
       const drawn = faults.filter(({ fault }) => fault.type === type).length;
-      return `${faultWords(type, { harness })}${drawn === 0 ? '' : ` (drawn ${drawn}×, without effect)`}`;
+      const words = faultWords(type, { harness });
+      return drawn === 0 ? words : `${words} (drawn ${drawn}×, without effect)`;
     });
 }
 
