@@ -111,15 +111,8 @@ const bugs: readonly Mutant[] = [
     id: 'job-unexplained',
     breaks: 'the neighbours of a faulty job return one by one after it is found',
     file: 'src/jobs/losses.js',
-    text: "{ sharedLoss: 'explained' }",
-    replacement: '{}',
-  },
-  {
-    id: 'job-stale-letter',
-    breaks: 'a dead letter can be retried after its key was added with other data',
-    file: 'src/jobs/add.js',
-    text: 'supersede(queues, job,',
-    replacement: 'replaces && supersede(queues, job,',
+    text: 'explainLosses(queues, worker.queues);',
+    replacement: ';',
   },
   {
     id: 'job-superseded',

@@ -119,7 +119,7 @@ function applyInsertion(queues: Queues, { job, data, replaces }: AddRequest, pla
   if (discarded) queues.change(discarded, { isDiscarded: true });
   for (const old of removed) queues.remove(old);
   // A replacement with the same data may have moved the job to another date.
-  supersede(queues, job, replaces && rule === undefined ? undefined : data);
+  if (replaces) supersede(queues, job, rule && data);
   const bytes = Queues.bytesOf(data, job);
   if (!makeRoom(queues, queue, bytes)) throw queueFull(queues, queue, bytes);
   queues.open(queue);

@@ -19,9 +19,7 @@ export function supersede(
   const outdated = new Set<string>();
   for (const [[, , number]] of state.deadKeys.range({ prefix: [queue, key] })) {
     const id = idOf({ queue, number });
-    // All current dead letters of a key have the same data.
-    if (state.data.get(id) === currentData) break;
-    outdated.add(id);
+    if (state.data.get(id) !== currentData) outdated.add(id);
   }
   // `deadKeys` lacks the dead letters of earlier levels, of which `endedKeys` has the last.
   for (const index of ['keys', 'endedKeys'] as const) {

@@ -185,7 +185,6 @@ export async function outlast(service: Service, context: Context): Promise<void>
     see(PATIENT, { act: 'threw' }),
     see(PATIENT, {}),
     outlastDeath(jobs),
-    retrySuperseded(jobs, 'added'),
     retrySuperseded(jobs, 'replaced'),
     retrySuperseded(jobs, 'discarded'),
     stopDuringClaim(jobs),
@@ -207,12 +206,12 @@ async function outlastDeath({ running, begun }: JobProgram): Promise<void> {
 /** A dead letter is retried after its key has got a newer state. It must not run again. */
 async function retrySuperseded(
   { running }: JobProgram,
-  key: 'added' | 'replaced' | 'discarded',
+  key: 'replaced' | 'discarded',
 ): Promise<void> {
   const { context, program } = running;
   const runToEnd = async (act: 'permanent' | 'returned'): Promise<string | undefined> => {
     const job = running.newId();
-    const options = key === 'added' ? { key } : ({ key, replace: true } as const);
+    const options = { key, replace: true } as const;
     const added = await add(running, DOOMED.name, { job, ...options }, { job, act }, options);
     if (added === undefined) return undefined;
     const hasEnded = async (): Promise<boolean> => {

@@ -239,8 +239,8 @@ export interface Jobs {
   schedules(options?: ReadOptions): Promise<readonly ScheduleDetails[]>;
   /**
    * Makes a dead or waiting job due now, with all its attempts. Resolves to false if it runs, does
-   * not exist, or another job has its key, and for a dead letter whose key has since been replaced,
-   * discarded, or added with other data.
+   * not exist, or another job has its key, and for a dead letter whose key has since been replaced
+   * or discarded.
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**
