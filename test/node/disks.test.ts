@@ -309,3 +309,14 @@ test('[NODE-404] a store that another process used meanwhile is not written', as
   await cluster.world.until('it ends', () => only.fatal !== undefined);
   assert.equal(only.fatal?.code, 'data-in-use');
 });
+
+test('[SERVICE-62] a follower leaves reads to the leader while its disk writes', async () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const leader = await cluster.startAll();
+  const { id, node } = cluster.follower();
+  cluster.disk(id).latencyMs = 150;
+  await cluster.write(leader, 'x');
+  assert.equal(node.ownState!()!.suits('linearizable'), false);
+  await cluster.world.run(1_000);
+  assert.equal(node.ownState!()!.suits('linearizable'), true);
+});
