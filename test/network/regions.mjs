@@ -7,7 +7,7 @@ const ROUND_TRIP_MS = 200;
 /** The round trips of each call. `acquire` also opens a session, and `lock` is given one. */
 const ROUND_TRIPS = {
   client: { put: 2, get: 2, acquire: 2, release: 2, lock: 2, unlock: 2 },
-  follower: { put: 2, get: 2, acquire: 2, release: 2, lock: 2, unlock: 2 },
+  follower: { put: 2, get: 1, acquire: 2, release: 2, lock: 2, unlock: 2 },
   leader: { put: 1, get: 1, acquire: 1, release: 1, lock: 1, unlock: 1 },
 };
 
