@@ -416,7 +416,7 @@ export class RegistryCalls {
 
   noteRevision(revision: number): void {
     this.#lastRevision = revision;
-    this.noteSeen(revision);
+    if (revision > this.seenRevision) this.seenRevision = revision;
   }
 
   /** Also takes the revisions of watch events, which may be long past. */
