@@ -21,17 +21,17 @@ const work = async (ms, { id, attempt }) => {
 if (version > 0) {
   node.jobs.queue('work').work(work);
   const cron = \`*/\${1 + (version % 2)} * * * * *\`;
-  node.jobs.cron('tick', cron, (run) => work(1_500, run));
+  if (!process.env.NO_SCHEDULE) node.jobs.cron('tick', cron, (run) => work(1_500, run));
 }
 `;
 
-async function begin(scenario, version) {
+async function begin(scenario, version, variables = {}) {
   const discover = await scenario.writeJobs(DECLARATIONS);
-  const start = (VERSION) => scenario.startService({ VERSION });
+  const start = (VERSION) => scenario.startService({ ...variables, VERSION });
   const services = await Promise.all([1, 2, 3].map(() => start(version)));
   const client = await connect({ discover });
   scenario.defer(() => client.close());
-  return { start, services, jobs: client.jobs };
+  return { start, services, jobs: client.jobs, registry: client.registry };
 }
 
 /** The runs that have begun, in all processes. */
@@ -95,12 +95,23 @@ export async function killDuringJob(scenario) {
   return 1;
 }
 
-/** Each replica that the job ends is replaced after the first back-off of Kubernetes. */
-export async function poisonJob(scenario) {
-  const { start, services, jobs } = await begin(scenario, 1);
-  const { id } = await jobs.queue('work').add('poison');
+/**
+ * Each replica that the job ends is replaced after the first back-off of Kubernetes. A loss that it
+ * shares with another job grants a third run. A schedule would share one by chance, so none runs.
+ */
+export async function poisonJob(scenario, { isShared }) {
+  const { start, services, jobs, registry } = await begin(scenario, 1, { NO_SCHEDULE: '1' });
+  // One process claims all jobs of a transaction.
+  const data = isShared ? [600_000, 'poison'] : ['poison'];
+  const adds = await Promise.all(data.map((one) => jobs.queue('work').op(one)));
+  const { results } = await registry
+    .txn()
+    .then(...adds)
+    .commit();
+  const { id } = results.at(-1);
+  const runs = isShared ? 3 : 2;
   const ended = () => services.filter(({ hasEnded }) => hasEnded);
-  for (let run = 1; run <= 2; run++) {
+  for (let run = 1; run <= runs; run++) {
     const victim = await until(`run ${run} ends its process`, () => ended()[0]);
     await sleep(RESTART_MS);
     assert.equal(ended().length, 1, 'the job has cost the majority');
@@ -108,7 +119,11 @@ export async function poisonJob(scenario) {
   }
   await until('it is a dead letter', async () => (await jobs.get(id))?.state === 'dead');
   assert.deepEqual(ended(), []);
-  assert.equal(runsOf(scenario).filter((run) => run.id === id).length, 2);
+  assert.equal(runsOf(scenario).filter((run) => run.id === id).length, runs);
+  await until(
+    'no other job is left',
+    async () => (await jobs.list({ queue: 'work' })).length === 1,
+  );
   assert.doesNotMatch(scenario.log.join(''), /lost its majority/);
   return 1;
 }

@@ -8,7 +8,7 @@
  * `-- --listings [WORD]` runs only the scenarios, or those with that word in their name.
  *
  * `-- --quick` is the short form for CI. It makes one deploy less, scales to 6 replicas in place of
- * 12, and leaves out the slowest mishap.
+ * 12, and leaves out the two slowest scenarios.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -173,7 +173,10 @@ const LANE_DELAY_MS = 4_000;
  */
 export async function runScenarios({ isLong, isQuick, word, pm2, logs }) {
   const scenarios = {
-    'jobs: one ends its process': poisonJob,
+    'jobs: one ends its process': (one) => poisonJob(one, { isShared: false }),
+    ...(!isQuick && {
+      'jobs: one ends its process beside another': (one) => poisonJob(one, { isShared: true }),
+    }),
     'jobs through deploys and a rollback': (one) => deployJobs(one, isLong),
     'jobs: a replica is killed during a run': killDuringJob,
     'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
