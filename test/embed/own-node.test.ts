@@ -54,6 +54,26 @@ test('[SERVICE-60] limits apply, and a loop of rejected calls lets the node run'
   assert.ok(hasRun);
 });
 
+test('[SERVICE-60] a burst of large writes waits, in its order', async (t) => {
+  const { node } = localService(t, { registry: { requestTimeout: '1m' } });
+  await node.start();
+  const { registry } = node;
+  await registry.put('a', '');
+  const values = Array.from({ length: 160 }, (_, i) => 'v'.repeat(i % 2 ? 1 : 1_000_000));
+  const puts = values.map((value) => registry.put('a', value));
+  const stop = new AbortController();
+  const aborted = registry.put('b', values[0]!, { signal: stop.signal });
+  stop.abort();
+  await assert.rejects(aborted, { code: 'aborted' });
+  const versions = (await Promise.all(puts)).map(({ version }) => version);
+  assert.deepEqual(
+    versions,
+    values.map((_, i) => i + 2),
+  );
+  await registry.put('a', '');
+  assert.equal(await registry.get('b'), undefined);
+});
+
 test('[SERVICE-61] a process that takes over keeps its lock, watch and order', async (t) => {
   const { node, data } = localService(t);
   const source = `

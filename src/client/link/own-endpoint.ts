@@ -3,6 +3,7 @@ import type { Channel, ChannelEvents, OwnChannel } from '../../protocol/index.ts
 import type { ClientProgram } from '../../wire/index.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { EndpointEvents } from './link.ts';
+import { PacedChannel } from './paced-channel.ts';
 
 /** The node that a client's process runs, at least at times. */
 export interface OwnNode {
@@ -36,9 +37,11 @@ export function openOwn(
     }
   };
   const response: ChannelEvents['response'] = (message) => {
-    if (!isOpen && message.type === 'leader') welcome(channel!, message.address);
+    if (message.type !== 'leader') paced!.responded(message.id);
+    else if (!isOpen) welcome(channel!, message.address);
     if (isOpen) events.response(message);
   };
   const channel = node.open({ response, closed: (reason) => events.closed(reason) }, program);
-  return channel;
+  const paced = channel && new PacedChannel(channel);
+  return paced;
 }
