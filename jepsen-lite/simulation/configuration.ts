@@ -10,7 +10,7 @@ import { onlyKinds, SIMULATED_GROUPS, type SimulatedGroup } from '../faults/simu
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { RandomSource, randomFor } from './random.ts';
 import { turnOf } from './rotation.ts';
-import { drawSmallBuffers } from './small-buffers.ts';
+import { withSmallBuffers } from './small-buffers.ts';
 import {
   drawWorkloads,
   MIXED_WORKLOAD,
@@ -253,7 +253,7 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     ...drawn,
     ...(names.length > 1 && { mix: drawMix(dice, names, counts, slowness, drawn.faultsMs) }),
     ...(hasOlder && drawLevels(ofLevels, drawn, names.includes(JOBS))),
-    ...(names.includes('registry') && { serviceLimits: drawSmallBuffers(seed) }),
+    ...(names.includes('registry') && withSmallBuffers(seed, drawn)),
     ...(extras.length > 0 && { extras }),
     ...(faultGroups !== undefined && { faultGroups }),
     ...(own !== undefined && { pace: 1, trustsClocks: own.trustsClocks }),

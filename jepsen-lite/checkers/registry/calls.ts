@@ -101,7 +101,27 @@ export type SessionCall = Readonly<
   { type: 'openSession'; key: string } | { type: 'closeSession' }
 >;
 
-export type Call = KeyCall | LockCall | SessionCall;
+/** The code with which each kind of invalid call must fail. */
+export const MISTAKES = {
+  longKey: 'too-large',
+  longTtl: 'invalid-argument',
+  longMetadata: 'too-large',
+  longLockDelay: 'invalid-argument',
+  longReason: 'too-large',
+  longSessionTtl: 'invalid-argument',
+  longKeyOfPut: 'too-large',
+  longKeyOfCondition: 'too-large',
+  longTtlOfExpire: 'invalid-argument',
+  emptyKeyOfGet: 'invalid-key',
+  manyOperations: 'too-large',
+  deepNesting: 'too-large',
+} as const;
+export type Mistake = keyof typeof MISTAKES;
+
+/** Its result is the code of its rejection. */
+type InvalidCall = Readonly<{ type: 'invalid'; key: string; mistake: Mistake }>;
+
+export type Call = KeyCall | LockCall | SessionCall | InvalidCall;
 
 /** The `value` of a call's operation. Session 0 is the client's own, which holds nothing. */
 export interface Step {

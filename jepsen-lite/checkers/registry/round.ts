@@ -4,11 +4,12 @@
  */
 import type { Operation } from '../../history/operation.ts';
 import type { Call, Change, Observation, Revision, Step, WatchReport } from './calls.ts';
+import { MISTAKES } from './calls.ts';
 import { keyResult } from './keys.ts';
 import { lockResult, withoutSessions } from './locks.ts';
 import { changesBetween, EMPTY, holdersOf, recordOf, type State, type Trial } from './state.ts';
 
-/** These calls are not made in the session of their step. */
+/** These calls need not be made in the session of their step. */
 const SESSIONLESS: ReadonlySet<Call['type']> = new Set([
   'get',
   'list',
@@ -17,6 +18,7 @@ const SESSIONLESS: ReadonlySet<Call['type']> = new Set([
   'breakLock',
   'unlock',
   'openSession',
+  'invalid',
 ]);
 
 interface Moment extends Revision {
@@ -108,9 +110,9 @@ export class RoundModel {
     if (textOf(result) !== textOf(output)) {
       return `it must return ${textOf(result)}, not ${textOf(output)}`;
     }
-    const overdue = due.find(
-      ({ type, key }) => type === 'put' && isDue(recordOf(before, key), time),
-    );
+    // Only the end of a session may find keys that are due.
+    const written = call.type === 'closeSession' ? [] : due;
+    const overdue = written.find(({ key }) => isDue(recordOf(before, key), time));
     if (overdue !== undefined) return `${overdue.key} must have expired before it`;
     return due.length > 0 ? [state] : [];
   }
@@ -126,6 +128,8 @@ function resultOf(trial: Trial, call: Call): unknown {
     case 'closeSession':
       Object.assign(state, withoutSessions(state, [session]));
       return undefined;
+    case 'invalid':
+      return MISTAKES[call.mistake];
     case 'lock':
     case 'unlock':
     case 'breakLock':

@@ -2,6 +2,7 @@
 import type { Lock, LockOptions, RegistryRecord, Session } from '../../../src/client/index.ts';
 import type { Call, Grant, LockTerms } from '../../checkers/registry/calls.ts';
 import type { WorkloadContext } from '../workload.ts';
+import { callInvalid } from './invalid-calls.ts';
 import { callKeys } from './key-calls.ts';
 
 const POLL_MS = 5;
@@ -39,6 +40,8 @@ export class Actor {
         return await registry.put(call.key, '', { ...acting, ephemeral: true, keepTtl: true });
       case 'closeSession':
         return await registry.closeSession(id);
+      case 'invalid':
+        return await callInvalid(call.mistake, { registry, session: session!, key: call.key });
       case 'lock':
         return await this.#lock(call.key, call.options);
       case 'unlock':

@@ -5,12 +5,15 @@
 import type * as api from '../../../src/client/index.ts';
 import type { Call, Condition, Grant, Keys, Op, Swap, Txn } from '../../checkers/registry/calls.ts';
 import type { LockTerms, PutTerms, Selection } from '../../checkers/registry/calls.ts';
+import { MISTAKES, type Mistake } from '../../checkers/registry/calls.ts';
 import { below, pick } from '../random-choice.ts';
 
 /** What a round knows when it draws a call. */
 export interface Scene {
   random(): number;
   readonly prefix: string;
+  /** The latest key that a call named. */
+  readonly lastKey: string | undefined;
   /** The calling session; 0 for the client's own. */
   readonly session: number;
   readonly sessions: readonly number[];
@@ -38,8 +41,12 @@ const DURATIONS_MS = [5, 60, 400, 5_000];
 /** Longer than any round. */
 const WAIT_MS = 3_600_000;
 const OPERATORS = ['equals', 'notEquals', 'lessThan', 'greaterThan'] as const;
+/** Many rules apply only if consecutive calls, or the operations of one, name the same key. */
+const LAST_KEY_SHARE = 0.4;
 
-const key: Draw<string> = (scene) => scene.prefix + pick(scene, NAMES);
+const anyKey: Draw<string> = (scene) => scene.prefix + pick(scene, NAMES);
+const key: Draw<string> = (scene) =>
+  (scene.random() < LAST_KEY_SHARE && scene.lastKey) || anyKey(scene);
 const prefix: Draw<string> = (scene) => scene.prefix + pick(scene, ['', '', 'a']);
 const value: Draw<string> = (scene) => pick(scene, VALUES);
 const duration: Draw<number> = (scene) => pick(scene, DURATIONS_MS);
@@ -211,6 +218,11 @@ function unlock(scene: Scene): Call {
   return { type: 'unlock', key: lockName(scene), token: 1 };
 }
 
+function invalid(scene: Scene): Call {
+  const mistake = pick(scene, Object.keys(MISTAKES) as Mistake[]);
+  return { type: 'invalid', key: `${scene.prefix}unused`, mistake };
+}
+
 /** These calls are built on the drawn ones, or have other subjects than keys and their locks. */
 type NotDrawn =
   | ('records' | 'as' | 'acquire' | 'withLock' | 'election' | 'locks' | 'session' | 'sessions')
@@ -261,10 +273,15 @@ const CALLS: Record<Exclude<keyof api.Registry, NotDrawn | OfEveryRound>, [numbe
   ],
   closeSession: [1, () => ({ type: 'closeSession' })],
 };
-const WEIGHTED = Object.values(CALLS).flatMap(([length, draw]) =>
+const WEIGHTED = [...Object.values(CALLS), [3, invalid] as const].flatMap(([length, draw]) =>
   Array.from({ length }, () => draw),
 );
-const NEED_SESSION: ReadonlySet<Call['type']> = new Set(['lock', 'unlock', 'closeSession']);
+const NEED_SESSION: ReadonlySet<Call['type']> = new Set([
+  'lock',
+  'unlock',
+  'closeSession',
+  'invalid',
+]);
 
 export function drawCall(scene: Scene): Call {
   for (;;) {

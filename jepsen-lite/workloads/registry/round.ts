@@ -2,7 +2,7 @@
  * A few new sessions make calls on a few new keys, one at a time. The changes are read after each
  * call, so the model knows when keys and sessions have expired. A round ends at its first doubt.
  */
-import { HoldfastError, type Watch } from '../../../src/client/index.ts';
+import { HoldfastError, op, type Watch } from '../../../src/client/index.ts';
 import type { Call, Grant, Observation, Watched } from '../../checkers/registry/calls.ts';
 import { pick } from '../random-choice.ts';
 import { closeSession, openSession } from '../session-use.ts';
@@ -28,6 +28,8 @@ const RECENT = 4;
 const SHARES = { unrenewed: 0.35, ownSession: 0.1, retired: 0.3, slowEvent: 0.1 };
 const MAX_PAUSE_MS = 10;
 const SLOW_EVENT_MS = 150;
+/** More keys than a command expires besides those that it names. */
+const BACKLOG = { keys: 17, maxTtlMs: 100 };
 
 export class Round {
   readonly #context: WorkloadContext;
@@ -43,6 +45,7 @@ export class Round {
   readonly #broken = new Set<string>();
   /** The sessions that make calls. One that has ended stays for a while. */
   #acting: Actor[] = [];
+  #lastKey: string | undefined;
   #observed = { revision: 0, grants: 0 };
 
   constructor(context: WorkloadContext, name: string, sessions: 'ending' | 'lasting') {
@@ -95,18 +98,32 @@ export class Round {
     const call = drawCall({
       random: () => context.random(),
       prefix: `${this.#name}keys/`,
+      lastKey: this.#lastKey,
       session: actor.id,
       sessions: this.#opened.slice(-RECENT).map(({ id }) => id),
       revisions: this.#revisions.slice(-RECENT),
       grants: this.#grants.slice(-RECENT),
       held: [...actor.holds.keys()],
     });
+    if ('key' in call && call.type !== 'invalid') this.#lastKey = call.key;
     if (call.type === 'closeSession' && this.#sessionsLast) return true;
     if (call.type === 'breakLock') this.#broken.add(call.key);
     // A second hold must end at once, and without a revision of its own.
     const isSecond = call.type === 'lock' && actor.holds.has(call.key);
     if (isSecond && (call.options.try !== true || this.#broken.has(call.key))) return true;
-    return await this.#step(actor, call);
+    const [, isClear] = await Promise.all([this.#addBacklog(call), this.#step(actor, call)]);
+    return isClear;
+  }
+
+  /** Writes keys outside the round that expire just before the key of this call. */
+  async #addBacklog(call: Call): Promise<void> {
+    const { ttl = Infinity }: { ttl?: number } = Object('options' in call ? call.options : call);
+    if (ttl > BACKLOG.maxTtlMs) return;
+    const puts = Array.from({ length: BACKLOG.keys }, (_, i) =>
+      op.put(`backlog/${this.#name}${ttl}/${i}`, '', { ttl: `${ttl}ms` }),
+    );
+    const txn = this.#context.registry.txn().then(...puts);
+    await this.#context.invoke('add-backlog', {}, () => txn.commit());
   }
 
   async #open(): Promise<boolean> {
