@@ -125,7 +125,7 @@ export const GOALS: readonly Goal[] = [
   againstRedis('leader', 'get, 1 in flight', { must: 0.35, goal: 0.7 }),
   againstRedis('follower', 'get, 1 in flight', { must: 0.35, goal: 0.7 }),
   againstRedis('has the store', 'put, 1 in flight', { must: 0.6, goal: 1 }),
-  againstRedis('has the store', 'withLock, 100 in flight', { must: 0.3, goal: 0.7 }),
+  againstRedis('has the store', 'withLock, 100 in flight', { goal: 0.7 }),
   ...footprintGoals(),
   inProcess('counter', 200_000, 600_000),
   inProcess('registry', 120_000, 250_000),

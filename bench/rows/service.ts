@@ -29,8 +29,8 @@ const IN_FLIGHT = [100, 1];
 const REPLICAS = 3;
 /** Up to nine processes take turns at eight points, so each gets only this share of `--time`. */
 const TIME_SHARE = 1 / 6;
-/** The unmeasured turns before those of each point, in which hot code is compiled. */
-const REHEARSALS = 3;
+/** The unmeasured turns before each point. A rate rises for 6 s, while code is compiled. */
+const REHEARSALS = 12;
 
 type ServicePoint = Point & ServiceLoad;
 type Caller = Contestant<ServicePoint>;
