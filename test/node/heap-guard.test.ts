@@ -38,6 +38,14 @@ test('[SRV-920] with a small state, maxStateBytes or level 5, a node only warns'
   assert.equal(guarded(Infinity, 5)(30, 90), '45 warn');
 });
 
+test('[SRV-920] a leader withdraws only a cap that it announced as a follower', () => {
+  const step = guarded();
+  assert.deepEqual(
+    [step(40, 90), step(40, 50, 'leader'), step(40, 90, 'leader'), step(40, 50, 'leader')],
+    ['40 warn announce', '45 info announce', '40 warn', '45 info'],
+  );
+});
+
 test('[SRV-920] a restore does not count, and a leader keeps its connections', () => {
   const step = guarded();
   assert.deepEqual(

@@ -63,7 +63,8 @@ export class HeapGuard {
       environment.log(isRoomy ? 'info' : 'warn', textOf(phase, heap));
     [this.#phase, this.fullHeap] = [phase, isRoomy ? undefined : heap];
     // Announcing a budget reopens connections. Only the leader acts on it, and knows its own.
-    if (isLeader || phase.capBytes === this.announcedCap) return;
+    // It still withdraws a cap from before its election, which its followers would go on reporting.
+    if ((isLeader && !isRoomy) || phase.capBytes === this.announcedCap) return;
     this.announcedCap = phase.capBytes;
     transport.identityChanged();
   }
