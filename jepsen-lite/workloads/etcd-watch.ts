@@ -12,6 +12,7 @@ import type { CreateWorkload, WorkloadContext } from './workload.ts';
 const [BUSY, QUIET] = ['etcd-watch/busy/', 'etcd-watch/quiet/'];
 const QUIET_SHARE = 0.02;
 const KEYS = 3;
+const MAX_FINAL_ROUNDS = 3;
 const TTL_S = 2;
 const MAX_PAUSE_MS = 20;
 /**
@@ -37,9 +38,12 @@ export const etcdWatchWorkload: CreateWorkload = () => {
       await Promise.all([...watches, writeAll(context, next)]);
     },
     async finish(context) {
-      await leaseRound(context, next);
-      let left = 3;
-      await follow(context, BUSY, () => left-- > 0);
+      // A round may only delete absent keys, and so cause no event.
+      for (let round = 0; round < MAX_FINAL_ROUNDS; round++) {
+        await leaseRound(context, next);
+        let left = 3;
+        if (await follow(context, BUSY, () => left-- > 0)) return;
+      }
     },
   };
 };
@@ -116,13 +120,14 @@ async function write(context: WorkloadContext, number: number, lease: number): P
 
 /**
  * Watches a prefix repeatedly, each time resuming after the last event. Only watches of the busy
- * prefix also advance by progress notifications.
+ * prefix also advance by progress notifications. Resolves to whether any event has arrived.
  */
 async function follow(
   context: WorkloadContext,
   prefix: string,
   shouldContinue: () => boolean,
-): Promise<void> {
+): Promise<boolean> {
+  let hasEvents = false;
   const range = { key: bytesOf(prefix), range_end: bytesOf(`${prefix.slice(0, -1)}0`) };
   const awayMs = prefix === QUIET ? MAX_AWAY_MS : MAX_PAUSE_MS;
   for (let from = 1; shouldContinue(); await context.pause(context.random() * awayMs)) {
@@ -140,7 +145,9 @@ async function follow(
     const { events, canceled, compact_revision: compacted, header } = response;
     const progress = canceled || prefix === QUIET ? 0 : header!.revision;
     from = Math.max(from, compacted, progress + 1, (events.at(-1)?.kv?.mod_revision ?? 0) + 1);
+    hasEvents ||= events.length > 0;
   }
+  return hasEvents;
 }
 
 function changeOf(kv: Message<'KeyValue'>): SeenChange {
