@@ -153,10 +153,12 @@ test('[ETCD-9] calls that ask for a leader end while there is none', async () =>
 
 /** A store so slow that a client can disconnect before its write is done. */
 class SlowStore extends MemoryLogStore {
-  onWrite = (): void => undefined;
+  /** The leader also writes entries of its own, at any time. */
+  onWriteOfLock = (): void => undefined;
 
   override async write(...batch: Parameters<MemoryLogStore['write']>): Promise<void> {
-    this.onWrite();
+    const { entries = [] } = batch[0];
+    if (entries.some(({ data }) => Buffer.from(data).includes('lock/'))) this.onWriteOfLock();
     await sleep(30);
     await super.write(...batch);
   }
@@ -201,7 +203,7 @@ test('[ETCD-41] a lock is given back if the connection ends while it is taken', 
   const { ID: lease } = await etcd.call('LeaseGrant', { TTL: 60 });
   // After this put, the client has a session to write with.
   const { revision } = (await leaving.call('Put', OWN)).header!;
-  store.onWrite = () => leaving.close();
+  store.onWriteOfLock = () => leaving.close();
   leaving.open('Lock').send({ name: bytes('lock'), lease });
   const queue = { key: bytes('lock/'), range_end: bytes('lock0') };
   await until('the place was taken and left', async () => {
