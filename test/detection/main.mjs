@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { compileWithKit } from '../../dist/test/upgrade/builds.js';
 import { RELEASES } from '../../dist/test/upgrade/releases.js';
 
-const RELEASE = RELEASES.find(({ version }) => version === '0.4.0');
+const RELEASE = RELEASES.find(({ version }) => version === '0.6.0');
 const DIRECTORY = resolve('dist/detection');
 const FAULTS_MS = 10_000;
 
