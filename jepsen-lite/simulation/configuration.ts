@@ -15,7 +15,9 @@ import {
   drawWorkloads,
   MIXED_WORKLOAD,
   NEED_NEWEST,
+  REGISTRY,
   reservedTurnOf,
+  WITH_PROGRAMS,
   type Upgrade,
   type WorkloadShare,
 } from './workload-mix.ts';
@@ -178,7 +180,7 @@ function drawnCast(seed: number, overrides: RunOverrides, hasAllFaults: boolean)
   const upgrade = allowsOlder(extras, hasAllFaults) ? wanted : undefined;
   const most = Math.max(1, Math.floor((overrides.clients ?? Infinity) / FEWEST_CLIENTS));
   const names = drawWorkloads(seed, upgrade).slice(0, most);
-  const hasOlder = upgrade !== undefined && !names.some((name) => NEED_NEWEST.includes(name));
+  const hasOlder = upgrade !== undefined && !names.every((name) => NEED_NEWEST.includes(name));
   return { names, extras, hasOlder };
 }
 
@@ -220,8 +222,10 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
   const counts = drawClientCounts(dice, names.length, overrides.clients);
   const clients = counts.reduce((sum, count) => sum + count);
   const trustsClocks = names.some(needsGoodClocks);
-  const timed = names.length > 1 ? SHARED_TIMED_SLOWNESS : TIMED_SLOWNESS;
-  const slowness = dice.pick(trustsClocks ? timed : SLOWNESS);
+  const slowness =
+    names.length > 1
+      ? sharedSlowness(seed, trustsClocks)
+      : dice.pick(trustsClocks ? TIMED_SLOWNESS : SLOWNESS);
   const settings = drawSettings(dice, slowness);
   const maxLatencyMs = slowness * dice.magnitude(0.3, 12);
   const drift = !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : MAX_RATE_DRIFT;
@@ -249,15 +253,22 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     // workload's level only after the run.
     drawn.settings = { ...drawn.settings, levelDelayMs: 2 * (settings.electionTimeoutMs ?? 0) };
   }
+  const isSmall = names.includes(REGISTRY) && !names.some((name) => WITH_PROGRAMS.includes(name));
+  const sized = { ...drawn, ...(isSmall && withSmallBuffers(seed, drawn)) };
   return {
-    ...drawn,
+    ...sized,
     ...(names.length > 1 && { mix: drawMix(dice, names, counts, slowness, drawn.faultsMs) }),
-    ...(hasOlder && drawLevels(ofLevels, drawn, names.includes(JOBS))),
-    ...(names.includes('registry') && withSmallBuffers(seed, drawn)),
+    ...(hasOlder && drawLevels(ofLevels, sized, names.includes(JOBS))),
     ...(extras.length > 0 && { extras }),
     ...(faultGroups !== undefined && { faultGroups }),
     ...(own !== undefined && { pace: 1, trustsClocks: own.trustsClocks }),
   };
+}
+
+/** The factors take turns, so that a few seeds cost about the same wherever they begin. */
+function sharedSlowness(seed: number, trustsClocks: boolean): number {
+  const factors = trustsClocks ? SHARED_TIMED_SLOWNESS : SLOWNESS;
+  return factors[turnOf(seed, 'slowness', factors.length)]!;
 }
 
 function needsGoodClocks(name: string): boolean {
@@ -290,14 +301,19 @@ function drawMix(
 ): WorkloadShare[] {
   const stepMs = faultsMs / (names.length + AT_ONCE - 1);
   let next = 0;
-  return names.map((workload, i) => ({
-    workload,
-    clients: Array.from({ length: counts[i]! }, () => next++),
-    pace: drawPace(dice, workload, slowness, SLOWEST_PACE.shared),
-    callsPerSecond: Math.round(dice.magnitude(...CALLS_PER_SECOND)),
-    atMs: Math.round(i * stepMs),
-    ...(i < names.length - 1 && { untilMs: Math.round((i + AT_ONCE) * stepMs) }),
-  }));
+  return names.map((workload, i) => {
+    const clients = Array.from({ length: counts[i]! }, () => next++);
+    const pace = drawPace(dice, workload, slowness, SLOWEST_PACE.shared);
+    if (WITH_PROGRAMS.includes(workload)) return { workload, clients, pace };
+    return {
+      workload,
+      clients,
+      pace,
+      callsPerSecond: Math.round(dice.magnitude(...CALLS_PER_SECOND)),
+      atMs: Math.round(i * stepMs),
+      ...(i < names.length - 1 && { untilMs: Math.round((i + AT_ONCE) * stepMs) }),
+    };
+  });
 }
 
 /** The extras of the seed that suit the workload. */

@@ -28,7 +28,7 @@ import { nodeName } from './cluster.ts';
 import { sharesOf, type Configuration } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import { RandomSource, randomFor } from './random.ts';
-import type { WorkloadShare } from './workload-mix.ts';
+import { REGISTRY, type WorkloadShare } from './workload-mix.ts';
 
 /**
  * The share of runs with extras that have no other faults, which could hide the effects of the
@@ -54,7 +54,9 @@ export function faultsOf(
   const faults = drawGroups(random, configuration, targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
-    const mustFinish = configuration.mix !== undefined && workload.machines !== undefined;
+    const needsNewest =
+      workload.machines !== undefined || shares.some((share) => share.workload === REGISTRY);
+    const mustFinish = configuration.mix !== undefined && needsNewest;
     const upgraded = { nodes: older, faultsMs, electionTimeoutMs, mustFinish };
     faults.push(...drawUpgrades(random('upgrades'), upgraded));
   }

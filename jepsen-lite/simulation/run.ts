@@ -38,6 +38,7 @@ import {
 } from './run-workloads.ts';
 import { trySlowRead } from './slow-read-trial.ts';
 import { checkNoStuckCalls } from './stuck-calls.ts';
+import { WITH_PROGRAMS } from './workload-mix.ts';
 
 /** Everything that determines a run, as plain JSON. Absent values are drawn from the seed. */
 export interface Schedule {
@@ -195,7 +196,8 @@ class SimulationRun {
       await healing.healAll(() => this.#clientsAtWork === 0 && isDone(), this.#ownPauses);
     });
     await this.#phase('finish', async () => {
-      await this.#finish();
+      await this.#finish(this.#workloads.filter((one) => !stopsNodes(one)));
+      await this.#finish(this.#workloads.filter(stopsNodes));
       await this.#afterWorkload?.(this.#cluster);
       await new DialingTrial(this.#cluster, this.#clients).run();
       await trySlowRead(this.#cluster);
@@ -385,8 +387,8 @@ class SimulationRun {
    * Makes the final calls. Workloads that rely on clocks mostly wait for TTLs, so they do that side
    * by side. The others take turns, so that no call times out because the cluster is busy.
    */
-  async #finish(): Promise<void> {
-    const finishing = this.#workloads.filter(({ workload }) => workload.finish !== undefined);
+  async #finish(workloads: readonly RecordedWorkload[]): Promise<void> {
+    const finishing = workloads.filter(({ workload }) => workload.finish !== undefined);
     if (finishing.length === 0) return;
     const before = this.#recorder.history().length;
     let turn: Promise<void> | undefined;
@@ -464,6 +466,10 @@ class SimulationRun {
       wallMs,
     };
   }
+}
+
+function stopsNodes({ workload }: RecordedWorkload): boolean {
+  return WITH_PROGRAMS.includes(workload.name);
 }
 
 function stackOf(error: unknown): string {

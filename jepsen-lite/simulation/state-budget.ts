@@ -52,10 +52,18 @@ export function checkMemory({ node }: SimulatedHost, configuration: Configuratio
   if (usedBytes > DEADLY_FACTOR * limit) runOutOfMemory();
 }
 
+/** V8 collects all garbage four times before an allocation fails, so only the first one is real. */
+let allocationError: unknown;
+
 /**
- * Throws by making a real allocation fail. A `RangeError` constructed in code would only reject the
+ * Throws the error of a failed allocation. A `RangeError` constructed in code would only reject the
  * command, and not stop the node.
  */
-export function runOutOfMemory(): void {
-  void new ArrayBuffer(Number.MAX_SAFE_INTEGER);
+export function runOutOfMemory(): never {
+  try {
+    if (allocationError === undefined) void new ArrayBuffer(Number.MAX_SAFE_INTEGER);
+  } catch (error) {
+    allocationError = error;
+  }
+  throw allocationError;
 }

@@ -24,7 +24,7 @@ export interface WorkloadShare {
   readonly callsPerSecond?: number | undefined;
 }
 
-/** Workloads that need the newest cluster level, so they never run with older nodes. */
+/** Workloads that need the newest cluster level, so they do not begin on older nodes. */
 export const NEED_NEWEST: readonly string[] = [
   'etcd',
   'etcd-lock',
@@ -36,8 +36,14 @@ export const NEED_NEWEST: readonly string[] = [
   'registry',
 ];
 
-/** Workloads that have a cluster to themselves: they replace the registry, or stop nodes. */
-const ALONE = ['commands', 'holds', 'jobs'];
+/** It takes part wherever its calls exist. After an upgrade it waits for the newest level. */
+export const REGISTRY = 'registry';
+
+/** These start and stop nodes, also in their final calls, and check how long their programs take. */
+export const WITH_PROGRAMS: readonly string[] = ['holds', 'jobs'];
+
+/** These run only in their reserved turns. `commands` replaces the registry. */
+const ONLY_RESERVED = ['commands', ...WITH_PROGRAMS];
 
 /** These run only by name, since `registry` checks all that they do. */
 const COVERED = ['compare-and-swap'];
@@ -54,8 +60,8 @@ export interface ReservedTurn {
 /** Any `TURN_PERIOD` seeds in a row have each of these once. */
 const RESERVED: readonly ReservedTurn[] = [
   { workloads: ['commands'] },
-  { workloads: ['holds'], hasDrills: true },
-  { workloads: ['jobs'], hasDrills: true },
+  { workloads: ['holds', REGISTRY], hasDrills: true },
+  { workloads: ['jobs', REGISTRY], hasDrills: true },
   { workloads: ['write-paths', 'machine-paths', 'renewals'], hasDrills: true },
   // A workload with a state machine makes the upgrade finish.
   { workloads: ['levels', 'machine-counters'], upgrade: 'finished' },
@@ -106,18 +112,20 @@ const LEVELS = 'levels';
 export type Upgrade = 'any' | 'finished';
 
 /**
- * Returns the names of the seed's workloads; at least one. State machines need an upgrade that is
- * finished, or their workloads would have nothing to check.
+ * Returns the names of the seed's workloads; at least one. State machines and `registry` need an
+ * upgrade that is finished, or they would have nothing to check.
  * @param upgrade absent if no node runs an older release
  */
 export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[] {
   const hasOlder = upgrade !== undefined;
   const reserved = reservedTurnOf(seed)?.workloads ?? [];
-  if (reserved.some((name) => ALONE.includes(name))) return reserved;
+  if (reserved.some((name) => ONLY_RESERVED.includes(name))) return reserved;
   const hasBadClocks = reserved.length === 0 && isDue(seed, 'bad clocks', BAD_CLOCKS_PERIOD);
   const suitable = Object.keys(simulatedWorkloads).filter((name) => {
     const { mustFail, trustsClocks, machines } = simulatedWorkloads[name]!();
-    if (mustFail !== undefined || ALONE.includes(name) || COVERED.includes(name)) return false;
+    if (mustFail !== undefined || ONLY_RESERVED.includes(name) || COVERED.includes(name))
+      return false;
+    if (name === REGISTRY) return upgrade !== 'any';
     if (upgrade === 'any' && machines !== undefined) return false;
     return !(hasBadClocks && trustsClocks === true) && !(hasOlder && NEED_NEWEST.includes(name));
   });
@@ -129,7 +137,10 @@ export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[
     if (!isWanted && !(hasOlder && name === LEVELS)) continue;
     if (!chosen.some((other) => conflicts(name, other))) chosen.push(name);
   }
-  return chosen.length > 0 ? shuffled.filter((name) => chosen.includes(name)) : [shuffled[0]!];
+  if (chosen.length === 0) return [shuffled[0]!];
+  const names = shuffled.filter((name) => chosen.includes(name));
+  // The last turn is the likeliest to come after the upgrade.
+  return upgrade === 'finished' ? [...names.filter((name) => name !== REGISTRY), REGISTRY] : names;
 }
 
 function periodOf(name: string): number {

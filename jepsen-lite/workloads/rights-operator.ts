@@ -128,6 +128,10 @@ export class RightsOperator {
     const role = roleOf(records, name)!;
     const grants = hasRights ? AREAS.map((start) => grantOn(start, ['read', 'write'])) : [];
     await this.#change(records, { type: 'putRole', role: { ...role, grants } });
+    const user = userOf(records, name)!;
+    const changed = hasRights && user.roles.length === 0 ? await this.#read() : undefined;
+    if (changed === undefined) return;
+    await this.#change(changed, { type: 'putUser', user: { ...user, roles: [role.id] } });
   }
 
   #grants(): readonly Grant[] {

@@ -301,10 +301,6 @@ class HoldfastNode implements RaftNode {
     const isCurrent = takesPart && warning === undefined && catchUp === undefined;
     return {
       id,
-      ...(fullHeap && { fullHeap }),
-      ...(missing === undefined ? {} : { missing }),
-      ...(role === 'leader' ? { presentVoters: engine.missingMembers.presentVoters } : {}),
-      ...(fault?.code === 'removed-node' ? { removed: true } : {}),
       ready: isCurrent && engine.repair.admits(engine.autopilot !== undefined),
       address,
       storeId,
@@ -327,6 +323,10 @@ class HoldfastNode implements RaftNode {
       unhealthy: warning,
       pendingCommands: engine.calls.pendingCommands,
       level: engine.level.status(),
+      ...(fullHeap && { fullHeap }),
+      ...(missing === undefined ? {} : { missing }),
+      ...(role === 'leader' ? { presentVoters: engine.missingMembers.presentVoters } : {}),
+      ...(fault?.code === 'removed-node' ? { removed: true } : {}),
       ...(slowDisk === undefined ? {} : { slowDisk }),
       ...(blockedLoop === undefined ? {} : { blockedLoop }),
       ...(catchUp === undefined ? {} : { catchingUp: catchUp }),
