@@ -39,7 +39,7 @@ export const NEED_NEWEST: readonly string[] = [
 /** It takes part wherever its calls exist. After an upgrade it waits for the newest level. */
 export const REGISTRY = 'registry';
 
-/** These start and stop nodes, also in their final calls, and check how long their programs take. */
+/** These start and stop nodes, also in their final calls, and time their programs. */
 export const WITH_PROGRAMS: readonly string[] = ['holds', 'jobs'];
 
 /** These run only in their reserved turns. `commands` replaces the registry. */

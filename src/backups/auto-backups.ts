@@ -12,7 +12,15 @@ import { outsiderError, unusableError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
 import { Restorer } from './restorer.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
-import { addsNothing, hasFinalWith, isBehind, isKept, isOutdated, recordOf } from './standing.ts';
+import {
+  addsNothing,
+  hasFinalWith,
+  isBehind,
+  isKept,
+  isOfCommand,
+  isOutdated,
+  recordOf,
+} from './standing.ts';
 import type { BackupStorage } from './storage.ts';
 import { Tenure } from './tenure.ts';
 import { uploadYielded } from './upload.ts';
@@ -124,16 +132,19 @@ export class AutoBackups implements ReplicaBackups {
     if (isSealed || this.#seal === 'closing') this.#enter(isSealed ? 'closing' : 'gated');
   }
 
+  /** @param onWait `isOwned`: it waits for a service, which may have data beyond the backups */
   async pass(
     view: () => GateView,
-    onWait: (reason: string) => void,
+    onWait: (reason: string, isOwned: boolean) => void,
     signal: AbortSignal,
   ): Promise<Verdict> {
     const { address } = this.#context.storage;
     const waits = (reason: WaitReason, cause: unknown): void => {
       const error = view().log === undefined ? unusableError(address, cause) : undefined;
       if (error !== undefined) throw error;
-      onWait(waitText(address, reason, this.#gate.watch, cause));
+      const { watch } = this.#gate;
+      const isOwned = reason === 'owner' && !isOfCommand(watch.last!);
+      onWait(waitText(address, reason, watch, cause), isOwned);
     };
     const outcome = await this.#gate.pass({ view, waits }, signal);
     const { decision, look } = outcome;

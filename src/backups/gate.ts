@@ -9,6 +9,7 @@ import type { OwnerRecord, Start } from './record.ts';
 import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
 import {
   isMisplaced,
+  isOfCommand,
   isSavedFinally,
   newestOwner,
   recordOf,
@@ -120,7 +121,7 @@ function yieldOf(look: Look, own: Candidate, log: Log): Yield {
   const isReverted = look.records.some((one) => one.start === 'revert' && one.epoch > epoch);
   const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
   // A leader's data are a whole service's, which may still run on another directory.
-  const mayRunElsewhere = leads(own) && !hasEnded(look);
+  const mayRunElsewhere = leads(own) && !hasEnded(look) && !isOfCommand(look);
   const discards = own.mayRecover || isGivenUp || (!saves && !mayRunElsewhere);
   return { type: 'yield', successor, saves, discards, isReverted };
 }

@@ -31,6 +31,11 @@ export function hasEnded({ records: [top], backups: [newest] }: Look): boolean {
   return newest?.isFinal === true && newest.epoch === top?.epoch;
 }
 
+/** Whether the highest epoch is that of a release command: one process, whose disk ends with it. */
+export function isOfCommand({ records: [top] }: Look): boolean {
+  return top?.isEphemeral === true && top.members.length === 0;
+}
+
 /** Returns the record of the log's epoch: the highest with its cluster, and no later term. */
 export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord | undefined {
   if (log === undefined) return undefined;

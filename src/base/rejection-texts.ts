@@ -172,7 +172,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
     /^"[^"]*" is in use as [\w ]+, not as [\w ]+$/,
     'lock $&; use the same options for this name everywhere, or another name',
   ],
-  [/(?<=^lock "[^"]*" is in use as [^;]*)\b\d+ of (\d+) permits/g, 'a semaphore with limit $1'],
+  [/\b\d+ of (\d+) permits(?<=^lock "[^"]*" is in use as [^;]*)/g, 'a semaphore with limit $1'],
   [
     /^session \d+ is no longer in the queue of lock "[^"]*" with token \d+: it was removed$/,
     '$&; stop any work that the lock protects, and acquire the lock again',

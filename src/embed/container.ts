@@ -6,6 +6,13 @@ import { basename, dirname } from 'node:path';
 const SHELL = /^(a|ba|da|z)?sh$/;
 const PACKAGE_MANAGER = /^(npm|npx|pnpm|yarn)\b/;
 const INIT = /\/\.fly\/init$|(^|\/)(tini(-static)?|(dumb|docker|podman)-init|pm2-runtime)$/;
+const KERNEL_FOLDER = /^\/(proc|sys|dev)(\/|$)/;
+const NETWORK_TYPE = /^(nfs|cifs|smb|ceph|fuse|autofs)/;
+
+interface Mount {
+  readonly point: string;
+  readonly type: string;
+}
 
 /** A process that only starts the next one. */
 export interface Launcher {
@@ -55,12 +62,26 @@ function trapsSigterm(pid: number): boolean {
 export function lacksVolume(path: string): boolean {
   if (!existsSync(path)) return dirname(path) !== path && lacksVolume(dirname(path));
   const real = `${realpathSync(path)}/`;
-  const mounts = readProc('self/mounts')
-    .split('\n')
-    .map((line) => line.split(' ').map((field) => field.replaceAll('\\040', ' ')))
-    .filter(([, point]) => point === '/' || real.startsWith(`${point}/`));
-  const [, point, type] = mounts.toSorted((a, b) => a[1]!.length - b[1]!.length).at(-1) ?? [];
-  return point === '/' || type === 'tmpfs';
+  const around = mounts().filter(({ point }) => point === '/' || real.startsWith(`${point}/`));
+  const nearest = around.toSorted((a, b) => a.point.length - b.point.length).at(-1);
+  return nearest !== undefined && !isVolume(nearest);
+}
+
+/** Returns where volumes are mounted. It omits network file systems, which may block a reader. */
+export function volumes(): string[] {
+  const local = mounts().filter((one) => isVolume(one) && !NETWORK_TYPE.test(one.type));
+  return local.map(({ point }) => point).filter((point) => !KERNEL_FOLDER.test(point));
+}
+
+function isVolume({ point, type }: Mount): boolean {
+  return point !== '/' && type !== 'tmpfs';
+}
+
+function mounts(): Mount[] {
+  return Array.from(readProc('self/mounts').matchAll(/^\S* (\S+) (\S+)/gm), ([, point, type]) => ({
+    point: point!.replaceAll('\\040', ' '),
+    type: type!,
+  }));
 }
 
 function statusField(pid: number, name: string): string {

@@ -20,14 +20,19 @@ export interface Platform {
   readonly remedy: string;
   /** The variable with the seconds between the signal and the kill, if the default has none. */
   readonly graceVariable?: string;
+  /** The name at which a release command, which gets no volume, reaches the running instance. */
+  readonly privateName?: string | undefined;
+  /** Whether the variables show that this process is a release command, or a one-off command. */
+  readonly isCommand?: boolean;
 }
 
-const AS_CLIENT =
+export const AS_CLIENT: string =
   'Run the same program on servers that stay up, and set HOLDFAST_ENDPOINTS to their addresses, ' +
   'with their HOLDFAST_SECRET';
 const ON_VOLUME =
   'A single instance with a volume can have HOLDFAST_DISCOVER=local instead, with HOLDFAST_DATA ' +
   'on that volume. Set the secret and the backups there too: they carry the data to later replicas';
+const FLY_SETTINGS = 'In fly.toml, set kill_timeout = 30 and auto_stop_machines = "off"';
 
 function asReplicas(name: string): string {
   return `Set HOLDFAST_DISCOVER=dns:${name}:7400, HOLDFAST_SECRET and HOLDFAST_BACKUPS`;
@@ -50,7 +55,9 @@ function platformsFor(variables: Variables): readonly Platform[] {
       name: 'Fly.io',
       signs: ['FLY_MACHINE_ID'],
       local: 'one-instance',
-      remedy: `${asReplicas(flyName)}, and auto_stop_machines = "off" in fly.toml. ${ON_VOLUME}`,
+      remedy: `${asReplicas(flyName)}. ${FLY_SETTINGS}. ${ON_VOLUME}`,
+      privateName: flyName,
+      isCommand: variables['RELEASE_COMMAND'] === '1',
     },
     {
       name: 'Render',
@@ -59,6 +66,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
       remedy: hasNoPort
         ? `Set HOLDFAST_ENDPOINTS to the replicas of a web or private service. ${ON_VOLUME}`
         : `${asReplicas(renderName)}. ${ON_VOLUME}`,
+      privateName: hasNoPort ? undefined : renderName,
     },
     {
       name: 'Railway',
@@ -66,6 +74,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
       local: 'enforced-by-disk',
       remedy: `${asReplicas(railwayName)}. ${ON_VOLUME}`,
       graceVariable: 'RAILWAY_DEPLOYMENT_DRAINING_SECONDS',
+      privateName: railwayName,
     },
     {
       name: 'Heroku',
@@ -75,6 +84,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
         ? asReplicas(privateSpaceName)
         : 'For a single dyno without preboot, set HOLDFAST_DISCOVER=local, HOLDFAST_SECRET and ' +
           `HOLDFAST_BACKUPS=s3://BUCKET/NAME. Several dynos cannot reach each other. ${AS_CLIENT}`,
+      isCommand: /^(release|run)\./.test(variables['DYNO'] ?? ''),
     },
     // The platforms above may run on Kubernetes, and Knative on it sets the variable of Cloud Run.
     {

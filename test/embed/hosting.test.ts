@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkDevelopment, checkLocal } from '../../src/embed/service/hosting.ts';
+import { releaseCommandOf } from '../../src/embed/service/release-command.ts';
 
 const FLY = { FLY_MACHINE_ID: '1', FLY_APP_NAME: 'shop' };
 const RENDER = { RENDER_SERVICE_ID: '1', KUBERNETES_SERVICE_HOST: '127.0.0.1' };
@@ -30,7 +31,7 @@ test("[SERVICE-50] the start's error has the remedy of its platform", () => {
 function verdictOf(...call: Parameters<typeof checkLocal>): string {
   try {
     const warning = checkLocal(...call);
-    return warning === undefined ? 'fine' : /no volume|one instance/.exec(warning)![0];
+    return warning === undefined ? 'fine' : /no volume|one instance|no backups/.exec(warning)![0];
   } catch (error) {
     assert.match(String(error), /local cannot work/);
     return 'rejected';
@@ -39,21 +40,45 @@ function verdictOf(...call: Parameters<typeof checkLocal>): string {
 
 test('[SERVICE-50] `local` is rejected where no deploy works, and warns where one may not', () => {
   const places = [
+    { lacksVolume: false, hasBackups: true },
     { lacksVolume: false, hasBackups: false },
     { lacksVolume: true, hasBackups: true },
     { lacksVolume: true, hasBackups: false },
   ];
   for (const [variables, isContainer, expected] of [
-    [{}, false, ['fine', 'fine', 'fine']],
-    [{}, true, ['fine', 'one instance', 'no volume']],
-    [FLY, false, ['one instance', 'one instance', 'no volume']],
-    [RAILWAY, true, ['fine', 'one instance', 'no volume']],
-    [RENDER, true, ['fine', 'rejected', 'rejected']],
-    [{ ...RENDER, RENDER_SERVICE_TYPE: 'worker' }, true, ['fine', 'one instance', 'no volume']],
-    [{ K_SERVICE: 'shop' }, true, ['rejected', 'rejected', 'rejected']],
-    [{ K_SERVICE: 'shop', FUNCTIONS_EMULATOR: 'true' }, false, ['fine', 'fine', 'fine']],
+    [{}, false, ['fine', 'fine', 'fine', 'fine']],
+    [{}, true, ['fine', 'fine', 'one instance', 'no volume']],
+    [FLY, false, ['one instance', 'one instance', 'one instance', 'no volume']],
+    [RAILWAY, true, ['fine', 'no backups', 'one instance', 'no volume']],
+    [RENDER, true, ['fine', 'no backups', 'rejected', 'rejected']],
+    [
+      { ...RENDER, RENDER_SERVICE_TYPE: 'worker' },
+      true,
+      ['fine', 'no backups', 'one instance', 'no volume'],
+    ],
+    [{ K_SERVICE: 'shop' }, true, ['rejected', 'rejected', 'rejected', 'rejected']],
+    [{ K_SERVICE: 'shop', FUNCTIONS_EMULATOR: 'true' }, false, ['fine', 'fine', 'fine', 'fine']],
   ] as const) {
     const found = places.map((one) => verdictOf(variables, { ...one, path: '/data', isContainer }));
     assert.deepEqual(found, expected, JSON.stringify(variables));
+  }
+});
+
+test('[SERVICE-51] only a command uses the instance with the volume, at its open port', () => {
+  const open = { data: '/data', listen: '[::]:7401' };
+  const command = { ...FLY, RELEASE_COMMAND: '1' };
+  for (const [variables, options, isServer, expected] of [
+    [command, open, true, 'shop.internal:7401'],
+    [command, { ...open, listen: '127.0.0.1:7401' }, false, 'unreachable'],
+    [FLY, open, false, undefined],
+    [RAILWAY, open, false, 'shop.railway.internal:7401'],
+    [RAILWAY, open, true, undefined],
+    [RAILWAY, {}, false, undefined],
+    [{ DYNO: 'run.1' }, open, true, 'unreachable'],
+    [{ DYNO: 'web.1' }, open, false, undefined],
+    [{}, open, false, undefined],
+  ] as const) {
+    const found = releaseCommandOf(variables, options, isServer);
+    assert.equal(found && (found.endpoint ?? 'unreachable'), expected, JSON.stringify(variables));
   }
 });

@@ -30,7 +30,8 @@ const STRATEGIES = {
   },
 };
 
-export async function deployRepeatedly({ variables, signs, size, deploy, graceMs, signal }) {
+export async function deployRepeatedly(kind) {
+  const { variables, signs, size, deploy, graceMs, signal, killsAll } = kind;
   if ('HOLDFAST_ENDPOINTS' in variables) await new Container(REPLICAS).ready();
   const load = new Load();
   const keepsWrites = graceMs >= LEAST_GRACE_MS || 'HOLDFAST_DATA' in variables;
@@ -56,5 +57,7 @@ export async function deployRepeatedly({ variables, signs, size, deploy, graceMs
     say(`deploy ${round} took ${seconds} s, and has kept ${kept} required writes`);
     const logs = serving.map(({ log }) => log).join();
     if (graceMs === 0) assert.match(logs, /without a hand-over, so locks/);
+    // Only the kill of all replicas makes the next ones wait for their silence.
+    if (graceMs > 0 && !killsAll) assert.doesNotMatch(logs, /It is not final/);
   }
 }

@@ -9,6 +9,7 @@ export const REPLICAS = { ...BUCKET, HOLDFAST_DISCOVER: 'dns:shop.internal:7400'
 const CLIENTS = { ...SECRET, HOLDFAST_ENDPOINTS: 'shop.internal:7400' };
 
 const DOCKER = { graceMs: 10_000 };
+const COMPOSE_REPLICAS = { variables: REPLICAS, size: 3, deploy: 'stopFirst' };
 const FLY = { signs: { FLY_MACHINE_ID: '1' }, graceMs: 5_000, signal: 'SIGINT', dns: 'ipv6' };
 const RAILWAY = { signs: { RAILWAY_REPLICA_ID: '1' }, graceMs: 0, dns: 'ipv6' };
 const RENDER = { signs: { RENDER_SERVICE_ID: '1' }, graceMs: 30_000 };
@@ -19,7 +20,8 @@ const CLOUD_RUN = { signs: { K_SERVICE: 'shop' }, graceMs: 10_000 };
 /** `deploy` names a function in `deploys.mjs`. */
 export const KINDS = {
   'Compose, web and worker': { ...DOCKER, variables: VOLUME, size: 2, deploy: 'stopFirst' },
-  'Compose, replicas': { ...DOCKER, variables: REPLICAS, size: 3, deploy: 'stopFirst' },
+  'Compose, replicas': { ...DOCKER, ...COMPOSE_REPLICAS, killsAll: true },
+  "Compose, the manual's file": { ...COMPOSE_REPLICAS, graceMs: 30_000 },
   'Kamal, one': { ...DOCKER, variables: VOLUME, size: 1, deploy: 'overlap' },
   'Kamal, several': { ...DOCKER, variables: VOLUME, size: 2, deploy: 'overlap' },
   'Fly.io, one': { ...FLY, variables: VOLUME, size: 1, deploy: 'inPlace' },

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, test } from 'node:test';
+import { CHECKS } from './checks.mjs';
 import { KINDS, QUICK } from './kinds.mjs';
 
 /** Deploys mostly wait, so several can share two cores. */
@@ -24,7 +25,7 @@ const INIT = ['sh', '-c', '"$@" 2>&1; exit $?', 'sh'];
 
 const args = process.argv.slice(2);
 const words = args.filter((one) => !one.startsWith('--'));
-const names = [...(args.includes('--quick') ? QUICK : Object.keys(KINDS)), 'warnings'];
+const names = [...(args.includes('--quick') ? QUICK : Object.keys(KINDS)), ...Object.keys(CHECKS)];
 const chosen = names.filter(
   (name) => words.length === 0 || words.some((one) => name.includes(one)),
 );

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { execSync, spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -78,7 +78,8 @@ function writeImage(folder) {
   const scripts = { start: 'node server.mjs', wrapped: 'timeout 1h node --no-addons server.mjs' };
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ scripts }));
   writeFileSync(join(folder, 'readme.mjs'), program);
-  writeFileSync(join(folder, 'server.mjs'), readFileSync(join(import.meta.dirname, 'server.mjs')));
+  for (const name of ['server.mjs', 'release.mjs'])
+    copyFileSync(join(import.meta.dirname, name), join(folder, name));
 }
 
 export function say(line) {

@@ -6,7 +6,7 @@ import { Container, PATIENCE } from './platform.mjs';
 
 const VOLUME = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: '/run/volume' };
 const BUCKET = KINDS['Heroku, one'].variables;
-const RAILWAY = { ...VOLUME, RAILWAY_REPLICA_ID: '1' };
+const RAILWAY = { ...VOLUME, HOLDFAST_BACKUPS: '/run/volume-backups', RAILWAY_REPLICA_ID: '1' };
 const NOTHING = /^(?![^]*(hosts\.md|like a crash))/;
 
 /** The variables, the command, and what the log must match. */
@@ -22,10 +22,6 @@ const STARTS = [
 ];
 
 export async function checkWarnings() {
-  for (const [variables, command, expected] of STARTS) {
-    const one = await new Container(variables, { command }).ready();
-    assert.match(one.log, expected);
-  }
   const rejected = new Container({ ...BUCKET, RENDER_SERVICE_ID: '1' });
   assert.equal(await rejected.ended, 1);
   assert.match(rejected.log, /local cannot work on Render without a disk/);
@@ -38,4 +34,10 @@ export async function checkWarnings() {
   await old.stop(30_000);
   await next.ready();
   assert.equal(await next.call('/run'), 2);
+
+  // These leave data without backups on the volume, beside which no replica starts.
+  for (const [variables, command, expected] of STARTS) {
+    const one = await new Container(variables, { command }).ready();
+    assert.match(one.log, expected);
+  }
 }

@@ -74,6 +74,15 @@ test('[JEPSEN-490] any 18 seeds in a row have each reserved turn, fit for its dr
   }
 });
 
+test('[KIT-770] `registry` is in each run whose cluster is sure to get its calls', () => {
+  for (const seed of SEEDS) {
+    const drawn = drawConfiguration(seed);
+    const hasMachines = workloadsOf(drawn).some(({ workload }) => workload.machines);
+    const mayStayOld = drawn.newestLevels !== undefined && !hasMachines;
+    assert.ok(has(drawn, 'registry') || has(drawn, 'commands') || mayStayOld, `seed ${seed}`);
+  }
+});
+
 test('[KIT-770] a fault of a client hits one client of each workload', () => {
   const all = SEEDS.map((seed) => faultsOf(seed, configuration, {}));
   const cuts = all.flat().flatMap((fault) => (fault.type === 'clientCut' ? fault.client : []));

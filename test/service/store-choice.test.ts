@@ -268,7 +268,8 @@ test('[SWAP-1] [SWAP-4] a test gets a temporary folder, or a warning', () => {
 });
 
 const lineOf = (options: ServiceOptions) =>
-  backendOf('shop', { discover: ['a:1'], data: 'shop', ...options }, new NodeLogger()).description;
+  backendOf('shop', { discover: ['a:1'], data: 'shop', ...options }, new NodeLogger(), true)
+    .description;
 
 test('[SWAP-5] a replica on a disk says whether it recovers a lost majority', () => {
   assert.match(lineOf({ store: 'level' }), /shop \(level\). It does not .*HOLDFAST_EPHEMERAL=true/);

@@ -1,29 +1,37 @@
 /** The three things that the environment can make of a service's process. */
 import { HoldfastError } from '../../base/index.ts';
-import { connectAndReach, routeOf } from '../../client/connect.ts';
 import type { ConnectOptions } from '../../client/index.ts';
 import { connectSettings, type ConnectSettings } from '../../client/values/settings.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { loggingTo } from '../client-log.ts';
+import { containerLaunchers, volumes } from '../container.ts';
 import { nodeCode } from '../node-loader.ts';
+import { platformOf } from '../platforms.ts';
 import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
+import { asClient } from './client-backend.ts';
 import { backgroundEnvironment } from './lifetime.ts';
 import { ANY_PORT, asLocal } from './local-backend.ts';
 import { describeRecovery, replicaStore } from './replica-store.ts';
 import { checkStoreOption, storeForChecks } from './store-option.ts';
+import { checkNoneUnsaved, unmarkUnsaved } from './unsaved-data.ts';
 
 /**
  * @param options the result of `withVariables`
  * @throws HoldfastError `invalid-argument`
  */
-export function backendOf(name: string, options: ServiceOptions, log: NodeLogger): Backend {
+export function backendOf(
+  name: string,
+  options: ServiceOptions,
+  log: NodeLogger,
+  isServer: boolean,
+): Backend {
   if (options.endpoints !== undefined) return asClient(clientSettings(name, options, log));
   checkStoreOption(options.store);
   if (options.discover !== 'local') return asReplica(name, options, log);
-  return asLocal(clientSettings(name, options, log), options, log);
+  return asLocal(clientSettings(name, options, log), options, log, isServer);
 }
 
 function clientSettings(
@@ -39,20 +47,6 @@ function clientSettings(
   return { ...connectSettings(given as ConnectOptions), environment };
 }
 
-function asClient(settings: ConnectSettings): Backend {
-  return {
-    mode: 'client',
-    description: `is a client of the cluster at ${settings.endpoints.join()}`,
-    isEphemeral: false,
-    stop: { handOverMs: undefined, stopTimeoutMs: undefined },
-    passing: ['connection-lost', 'timeout', 'no-quorum'],
-    async open() {
-      const client = await connectAndReach({ ...settings, followsReplicas: true });
-      return { ...routeOf(client), leave: () => client.close() };
-    },
-  };
-}
-
 function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Backend {
   const { discover = [], create = true } = options;
   const { place, isInMemory, prepare } = replicaStore(options, log);
@@ -60,6 +54,8 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
   const setup = { ...options, clusterName: name, discover, create, ephemeral };
   const discovery = resolveDiscovery({ ...setup, store: storeForChecks(options.store) });
   const { handOverMs, node: resolved, isEphemeral } = discovery;
+  const isHosted = platformOf(process.env) !== undefined || containerLaunchers() !== undefined;
+  if (isInMemory && isHosted && options.restore === undefined) checkNoneUnsaved(name, volumes());
   const others = typeof discover === 'function' ? '' : ` at ${String(discover)}`;
   const recovery = isInMemory ? '' : `. ${describeRecovery(discovery)}`;
   return {
@@ -74,6 +70,7 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
         .then((store) => startReplica({ ...setup, store, signal }))
         .catch(withRemedyForScripts);
       hosts(node);
+      if (options.data !== undefined) unmarkUnsaved(options.data);
       return {
         ...node.route,
         nodeId: node.id,

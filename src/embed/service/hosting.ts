@@ -4,7 +4,7 @@ import type { Variables } from '../../settings/variable-names.ts';
 import { isEmulated, platformOf } from '../platforms.ts';
 import { signOfProduction } from '../production.ts';
 
-const HOSTS = 'See docs/reference/hosts.md';
+export const HOSTS = 'See docs/reference/hosts.md';
 const ANY_HOST =
   'For a single machine, set HOLDFAST_DISCOVER=local, and HOLDFAST_DATA to a folder or volume ' +
   'that a deploy keeps. For several, set HOLDFAST_DISCOVER=dns:NAME:7400, HOLDFAST_SECRET and ' +
@@ -55,9 +55,13 @@ export function checkLocal(variables: Variables, place: LocalPlace): string | un
   if (lacksVolume && !hasBackups) {
     return `the data in ${path} are on no volume, so they end with this container. ${advice}`;
   }
-  if (!lacksVolume && local !== 'one-instance') return undefined;
+  const move = 'Replicas get these data only from backups that were saved with their secret';
+  if (!lacksVolume && local !== 'one-instance') {
+    if (hasBackups || platform === undefined) return undefined;
+    const rule = `${name} runs no second instance with a volume, and ${path} has no backups`;
+    return `${rule}. ${move}: set HOLDFAST_BACKUPS and HOLDFAST_SECRET. ${HOSTS}`;
+  }
   const rule = 'holds here only for one instance, which a deploy stops before it starts the next';
   const harm = hasBackups ? 'wait for this one, and never be ready' : SEPARATE;
-  const move = 'Replicas get these data only from backups that were saved with their secret';
   return `HOLDFAST_DISCOVER=local ${rule}. A second instance would ${harm}. ${move}. ${HOSTS}`;
 }

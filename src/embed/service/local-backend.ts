@@ -8,13 +8,20 @@ import type { LogStore } from '../../log-store/index.ts';
 import { projectData } from '../../log-store/project-data.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
+import { hostOf, isAnyInterface, parseAddress } from '../../wire/index.ts';
 import { containerLaunchers, lacksVolume } from '../container.ts';
 import { nodeCode } from '../node-loader.ts';
 import { isBuiltNitro, signOfProduction } from '../production.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
-import { checkLocal } from './hosting.ts';
+import { checkLocal, type LocalPlace } from './hosting.ts';
+import {
+  lostWritesWarning,
+  reachInstance,
+  releaseCommandOf,
+  unreachedError,
+} from './release-command.ts';
 import { describeData, locationLog, storeForChecks } from './store-option.ts';
 import { isTest } from './variables.ts';
 
@@ -27,23 +34,32 @@ export function asLocal(
   client: ConnectSettings,
   options: ServiceOptions,
   log: NodeLogger,
+  isServer: boolean,
 ): Backend {
   const { clusterName: name } = client;
   const { path, create, ...setup } = setupOf(name, options);
   const store = storeForChecks(options.store);
   const resolved = resolveOptions({ ...setup, store });
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
-  if (!isTest(process.env)) checkHost(path, options, log);
+  const host = isTest(process.env) ? undefined : placeOf(path, options);
+  const command = host?.lacksVolume ? releaseCommandOf(process.env, options, isServer) : undefined;
+  const warning = host && !command ? checkLocal(process.env, host) : undefined;
+  if (warning !== undefined) log.write('warn', warning);
   const place = describeData(path, options.store);
   return {
     mode: 'local',
-    description: `shares the data in ${place} with the other processes of this machine`,
+    description: command?.endpoint
+      ? `has no volume, so it uses the instance at ${command.endpoint} if that runs`
+      : `shares the data in ${place} with the other processes of this machine`,
     shared: path,
     isEphemeral: false,
     stop: { handOverMs: undefined, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     // In a reload that changes the secret, the holder with the former one is about to end.
     passing: ['wrong-certificate'],
     async open(events) {
+      const reached = command && (await reachInstance(command, client, events));
+      if (reached !== undefined) return reached;
+      if (command && options.backups === undefined) log.write('warn', lostWritesWarning(command));
       const createFolder = (): void => {
         if (options.data === undefined) createInProject(path, options, log);
       };
@@ -56,20 +72,19 @@ export function asLocal(
         ? asGiven(store)
         : new ServiceStore(path, options.store, locationLog(options, log));
       const local = { path, createFolder, setup, stores, resolved, createUntil, client, log };
-      return await openLocal(local, events);
+      return await openLocal({ ...local, ifOwned: command && unreachedError(command) }, events);
     },
   };
 }
 
-function checkHost(path: string, { store, backups }: ServiceOptions, log: NodeLogger): void {
-  const warning = checkLocal(process.env, {
+function placeOf(path: string, { store, backups }: ServiceOptions): LocalPlace {
+  return {
     path,
     // An instance of a store keeps its data elsewhere.
     lacksVolume: typeof store !== 'object' && lacksVolume(path),
     hasBackups: backups !== undefined,
     isContainer: containerLaunchers() !== undefined,
-  });
-  if (warning !== undefined) log.write('warn', warning);
+  };
 }
 
 function asGiven(store: LogStore) {
@@ -87,8 +102,14 @@ function setupOf(name: string, options: ServiceOptions) {
     throw new HoldfastError('invalid-argument', `store: processes cannot share memory: ${remedy}`);
   }
   const settings = { ...SNAPSHOTS, ...options.settings };
-  const peers = { [ID]: options.advertise ?? listen };
+  const peers = { [ID]: options.advertise ?? reachableAt(listen) };
   return { ...options, path, create, id: ID, clusterName: name, listen, peers, settings };
+}
+
+/** Returns where this machine reaches its own port, which may be open on all addresses. */
+function reachableAt(listen: string): string {
+  if (!isAnyInterface(hostOf(listen) ?? 'localhost')) return listen;
+  return `127.0.0.1:${parseAddress(listen).port}`;
 }
 
 function createInProject(path: string, { backups }: ServiceOptions, log: NodeLogger): void {

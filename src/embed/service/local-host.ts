@@ -25,6 +25,7 @@ import { openWithBackups } from './local-backups.ts';
 import { LocalStart } from './local-start.ts';
 import { notedRenewals, noteRenewal } from './renewal-notes.ts';
 import { openSharedStore, type SharedStoreHost, type StoreNode } from './shared-store.ts';
+import { markUnsaved, unmarkUnsaved } from './unsaved-data.ts';
 
 const EXPIRY = { polls: 400, pollMs: 5 };
 const HANDSHAKE_MS = 8_000;
@@ -45,6 +46,8 @@ interface Local {
   };
   readonly resolved: ResolvedOptions;
   readonly createUntil: number;
+  /** See `LocalStart`. */
+  readonly ifOwned: Error | undefined;
   readonly client: ConnectSettings;
   readonly log: NodeLogger;
 }
@@ -100,6 +103,8 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
         { backups, log, hooks },
       );
       running = storeNode(node, server);
+      if (hasBackups) unmarkUnsaved(path);
+      else if (setup.data !== undefined) markUnsaved(path, service.name);
       const { leases } = server.registry.leaderSide;
       lock.sessionsLeft = () => leases.lastLeft;
       // A script's only call must not find the lock of a dead process.
@@ -135,7 +140,7 @@ async function serveProbes({ path, setup }: Local, signal: AbortSignal): Promise
 }
 
 function startOf(
-  { path: place, setup, resolved, createUntil }: Local,
+  { path: place, setup, resolved, createUntil, ifOwned }: Local,
   backups: AutoBackups | undefined,
   environment: Environment,
   stopNode: () => void,
@@ -144,7 +149,7 @@ function startOf(
   const { restore, skipEntries } = setup;
   const newMachine = () => replayingInto(emptyRegistry(resolved), environment);
   const owner = { id, address, clusterName, place, skipEntries, backups, newMachine };
-  return new LocalStart({ ...owner, restore, createUntil, stopNode }, environment);
+  return new LocalStart({ ...owner, restore, createUntil, ifOwned, stopNode }, environment);
 }
 
 /** See `SharedStoreHost.lacks`. */

@@ -24,6 +24,8 @@ interface LocalOptions extends StoreOwner {
   readonly backups: AutoBackups | undefined;
   readonly restore: string | undefined;
   readonly createUntil: number;
+  /** Set for a release command, which fails with it while a service owns the backups. */
+  readonly ifOwned?: Error | undefined;
   /** Stops the running node. The next call then starts one again, after the gate. */
   readonly stopNode: () => void;
 }
@@ -38,7 +40,7 @@ export class LocalStart {
     options.backups?.guard({
       name: createHash('sha256').update(`${hostname()} ${options.place}`).digest('base64url'),
       addresses: () => [],
-      isEphemeral: false,
+      isEphemeral: options.ifOwned !== undefined,
       mayRecover: () => false,
       dismissed: options.stopNode,
     });
@@ -116,12 +118,14 @@ export class LocalStart {
     const environment = this.#environment;
     const view: GateView = { ...WITHOUT_PEERS, node: log ? 'sealed' : 'none', log };
     let warnAtMs = environment.now() + FIRST_WARNING_MS;
-    const waits = (reason: string): void => {
+    const { backups, ifOwned } = this.#options;
+    const waits = (reason: string, isOwned: boolean): void => {
+      if (isOwned && ifOwned !== undefined) throw ifOwned;
       if (reason === '' || environment.now() < warnAtMs) return;
       warnAtMs += NEXT_WARNING_MS;
       environment.log('warn', `the start waits: ${reason}`);
     };
-    const verdict = await this.#options.backups?.pass(() => view, waits, signal);
+    const verdict = await backups?.pass(() => view, waits, signal);
     if (verdict?.type === 'fail') throw verdict.error;
     return verdict;
   }

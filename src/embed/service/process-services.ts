@@ -103,7 +103,7 @@ function processHost(
         log.write('warn', text),
       );
       log.configure(chosen);
-      const backend = backendOf(name, chosen, log);
+      const backend = backendOf(name, chosen, log, service().isServer);
       locationLog(chosen, log)('info', `${name} ${backend.description}`);
       if (backend.mode === 'replica' && !service().isServer) log.write('warn', UNSTARTED_REPLICA);
       return backend;
