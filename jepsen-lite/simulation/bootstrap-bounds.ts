@@ -23,7 +23,7 @@ export class BootstrapBounds {
   get isUnderWay(): boolean {
     if (this.#isOver) return false;
     this.#isOver = this.#initialMembers.every(
-      ({ membership, node }) => (membership ?? node?.raft.status().membership) !== undefined,
+      ({ membership, node }) => (membership ?? node?.briefStatus().membership) !== undefined,
     );
     return !this.#isOver;
   }

@@ -196,7 +196,7 @@ export class ClientConnection implements Channel {
     this.#proposed.delete(response.id);
     if (parts !== undefined) {
       this.#host.retrySafety?.responded(parts, response);
-      this.#lateCommands?.onResponse(response, parts, this.#node!.raft.status().clusterId);
+      this.#lateCommands?.onResponse(response, parts, this.#node!.briefStatus().clusterId);
     }
     if (this.#closed || this.#toClient === undefined || this.#losesResponses) return;
     const { world, faultOf } = this.#host;

@@ -206,7 +206,7 @@ export class Healing {
     const indexes = running.map(({ raft }) => raft.appliedIndex);
     const first = indexes[0];
     if (indexes.some((index) => index !== first)) return `nodes applied ${indexes.join(', ')}`;
-    if (running.some(({ raft }) => raft.status().commitIndex !== first)) return 'commits lag';
+    if (running.some((node) => node.briefStatus().commitIndex !== first)) return 'commits lag';
     const waiting = running.find(({ raft }) => raft.status().ready === false);
     if (waiting !== undefined) return `${waiting.id} is not ready`;
     const hashes = await Promise.all(running.map(({ application }) => application.hash()));

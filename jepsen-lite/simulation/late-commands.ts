@@ -48,7 +48,7 @@ export class LateCommands {
     const nodes = [...hosts.values()].flatMap(({ node }) => (node?.isStarted ? [node] : []));
     const node = nodes[Math.floor(this.#random() * nodes.length)];
     // Beside a restored cluster the former one may still run.
-    if (node?.raft.status().clusterId !== clusterId) return;
+    if (node?.briefStatus().clusterId !== clusterId) return;
     sometimes.met('commandCameAgain');
     node.incarnation.run(() => {
       const channel = node.openChannel?.({

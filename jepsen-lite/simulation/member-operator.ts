@@ -58,7 +58,7 @@ export class MemberOperator {
 
   /** The newest leader's active membership. */
   active(): Membership | undefined {
-    return this.#cluster.leader()?.raft.status().membership;
+    return this.#cluster.leader()?.briefStatus().membership;
   }
 
   /**
@@ -69,7 +69,7 @@ export class MemberOperator {
   isKnownToAll({ voters, outgoing }: Membership): boolean {
     if (outgoing.length > 0) return false;
     return voters.every((id) => {
-      const known = this.#cluster.at(id).node?.raft.status().membership;
+      const known = this.#cluster.at(id).node?.briefStatus().membership;
       return known?.outgoing.length === 0 && known.voters.join() === voters.join();
     });
   }

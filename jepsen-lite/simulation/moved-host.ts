@@ -23,7 +23,7 @@ export function observersOfMovedHost(
     clusterId = id === '' ? clusterId : id;
   };
   const now = (): HostObservers => {
-    belongsTo(host.node?.raft.status().clusterId ?? '');
+    belongsTo(host.node?.briefStatus().clusterId ?? '');
     return clusterId !== '' && clusterId === left.clusterId ? there : here;
   };
   return {

@@ -5,7 +5,7 @@ import { LeadershipFeed } from '../../src/embed/leadership-feed.ts';
 import type { Leaderships } from '../../src/embed/leaderships.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import { createNode, defaultSettings } from '../../src/node/index.ts';
-import type { NodeOptions, NodeSettings, RaftNode } from '../../src/node/index.ts';
+import type { CreatedNode, NodeOptions, NodeSettings, RaftNode } from '../../src/node/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { StateBudget } from '../../src/transport/index.ts';
 import { CLUSTER_NAME } from './application.ts';
@@ -59,6 +59,7 @@ export class SimulatedNode {
   readonly address: string;
   readonly incarnation: SimulatedProcess;
   readonly raft: RaftNode;
+  readonly briefStatus: CreatedNode['briefStatus'];
   readonly application: Application;
   isStarted = false;
   /** The term that it leads, and its lease. */
@@ -82,6 +83,7 @@ export class SimulatedNode {
     this.#transport.observer = parts.traffic;
     this.#transport.sendsRelease = newestLevel > FIRST_LEVEL;
     const node = this.#createNode(parts);
+    this.briefStatus = () => node.briefStatus();
     this.raft = parts.watching(node);
     this.#service = application.serve?.(this.raft, incarnation, parts.restartEmpty);
     if (parts.program !== undefined) runProgram(parts.program, this, this.#terms, parts.world);
@@ -107,7 +109,7 @@ export class SimulatedNode {
     return this.#service?.etcd;
   }
 
-  #createNode(parts: NodeParts): RaftNode {
+  #createNode(parts: NodeParts): CreatedNode {
     const { id, address, peers, incarnation, store, application, newestLevel } = parts;
     const notes = application.notes?.(incarnation);
     return createNode({

@@ -66,8 +66,8 @@ export class ClusterObservers {
       if (membership !== undefined && isEnough(membership)) return true;
       if (memberships.some(isEnough)) return true;
     }
-    return this.#cluster.running().some(({ raft }) => {
-      const { membership } = raft.status();
+    return this.#cluster.running().some((node) => {
+      const { membership } = node.briefStatus();
       return membership !== undefined && isEnough(membership);
     });
   }
@@ -80,7 +80,7 @@ export class ClusterObservers {
   #membershipsOf(id: string): readonly Membership[] {
     const { node, membership } = this.#cluster.at(id);
     const lately = [...this.#cluster.hosts.values()].flatMap(({ memberships }) => memberships);
-    const known = [node?.raft.status().membership, membership, ...lately];
+    const known = [node?.briefStatus().membership, membership, ...lately];
     return known.flatMap((one) => one ?? []);
   }
 
@@ -120,7 +120,7 @@ export class ClusterObservers {
   #transferViewOf(id: string): TransferView | undefined {
     const { node, clock } = this.#cluster.at(id);
     if (node === undefined) return undefined;
-    const { role, transferTo, lastIndex } = node.raft.status();
+    const { role, transferTo, lastIndex } = node.briefStatus();
     return { isLeader: role === 'leader', transferTo, lastIndex, nowMs: clock.now() };
   }
 
@@ -234,7 +234,7 @@ export class ClusterObservers {
         this.#cluster.log.sent(
           message,
           (id) => this.#membershipsOf(id),
-          (id) => this.#cluster.at(id).node?.raft.status().commitIndex ?? 0,
+          (id) => this.#cluster.at(id).node?.briefStatus().commitIndex ?? 0,
         );
         this.#cluster.transfers.sent(
           message,

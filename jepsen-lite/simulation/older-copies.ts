@@ -76,9 +76,9 @@ export class OlderCopies {
     // The first release does not report how far its store's log reaches.
     const areInformed = newestLevel > FIRST_LEVEL && host.newestLevel > FIRST_LEVEL;
     if (!areInformed || this.#cluster.leader() !== leader || leader.id === id) return false;
-    if (leader.raft.status().term !== term) return false;
+    if (leader.briefStatus().term !== term) return false;
     // A later leader has reached the node first, and replicates the missing entries to it.
-    if ((node?.raft.status().term ?? 0) > term) return false;
+    if ((node?.briefStatus().term ?? 0) > term) return false;
     const isCut = network.isCut(id, leader.id) || network.isCut(leader.id, id);
     return !isCut && leader.incarnation.stalledUntil <= world.now + network.options.retryMs;
   }

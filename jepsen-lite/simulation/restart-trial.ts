@@ -68,7 +68,7 @@ export class RestartTrial {
 
   /** The voters, if all of them are running; otherwise an empty list. */
   #voters(): readonly string[] {
-    const { voters = [] } = this.#cluster.leader()?.raft.status().membership ?? {};
+    const { voters = [] } = this.#cluster.leader()?.briefStatus().membership ?? {};
     const isUp = (id: string): boolean => this.#cluster.hosts.get(id)?.node?.isStarted === true;
     return voters.every(isUp) ? voters : [];
   }
@@ -76,7 +76,7 @@ export class RestartTrial {
   /** Whether a follower has applied all that is in the leader's log. */
   #hasApplied(id: string, leader: string): boolean {
     const { hosts } = this.#cluster;
-    const { lastIndex = Infinity } = hosts.get(leader)?.node?.raft.status() ?? {};
+    const { lastIndex = Infinity } = hosts.get(leader)?.node?.briefStatus() ?? {};
     return (hosts.get(id)?.node?.raft.appliedIndex ?? 0) >= lastIndex;
   }
 
@@ -86,7 +86,7 @@ export class RestartTrial {
    */
   async #restart(id: string): Promise<boolean> {
     const { node } = this.#cluster.at(id);
-    const { snapshotIndex, lastIndex } = node!.raft.status();
+    const { snapshotIndex, lastIndex } = node!.briefStatus();
     const stepMs = (APPLYING_TIMEOUTS * this.#timeoutMs) / (lastIndex - snapshotIndex);
     if (stepMs > LONGEST_STEP * this.#timeoutMs) return false;
     this.#cluster.end(id, false);

@@ -14,7 +14,7 @@ export { beginSuccessor, becomeSoleVoter, type Survivor } from './bootstrap/take
 export { LOST_WRITES } from './bootstrap/take-over.ts';
 export { wasBootstrappedBy } from './bootstrap/shared-settings.ts';
 export { NodeLogger } from './runtime/node-logger.ts';
-export { bootstrapStatus, createNode } from './node.ts';
+export { bootstrapStatus, createNode, type CreatedNode } from './node.ts';
 export {
   EMPTY_SEED_INDEX,
   isSeed,

@@ -29,11 +29,22 @@ import { timedEnvironment } from './runtime/timed-environment.ts';
 import { failure, tooManyPending } from './runtime/waiter.ts';
 import { saveShutdownSnapshot } from './snapshots/shutdown-snapshot.ts';
 
-export function createNode(options: NodeOptions): RaftNode {
+export type BriefStatus = Pick<
+  NodeStatus,
+  | ('role' | 'term' | 'clusterId' | 'membership' | 'transferTo')
+  | ('commitIndex' | 'appliedIndex' | 'snapshotIndex' | 'lastIndex')
+>;
+
+export interface CreatedNode extends RaftNode {
+  /** The part of `status` that takes no work, for an observer of each message. */
+  briefStatus(): BriefStatus;
+}
+
+export function createNode(options: NodeOptions): CreatedNode {
   return new HoldfastNode(options);
 }
 
-class HoldfastNode implements RaftNode {
+class HoldfastNode implements CreatedNode {
   readonly id: NodeId;
   readonly clock: CallTiming = new CallTiming();
   readonly #options: NodeOptions;
@@ -305,7 +316,7 @@ class HoldfastNode implements RaftNode {
       address,
       storeId,
       store: store.kind,
-      role: phase === 'stopped' ? 'stopped' : isMember ? role : 'joining',
+      role: this.#roleIn(engine),
       term: raft.term,
       leader,
       leaderAddress: leader === undefined ? undefined : this.#addressOf(engine, leader),
@@ -337,6 +348,29 @@ class HoldfastNode implements RaftNode {
       ...(droppedMachines.length === 0 ? {} : { droppedMachines }),
       ...(snapshotFailure === undefined ? {} : { snapshotFailure }),
     };
+  }
+
+  briefStatus(): BriefStatus {
+    const { engine } = this.#lifecycle;
+    if (engine === undefined) return bootstrapStatus(this.#lifecycle);
+    const { raft, applier, peers } = engine;
+    return {
+      role: this.#roleIn(engine),
+      term: raft.term,
+      clusterId: peers.clusterId,
+      membership: raft.membership,
+      transferTo: raft.transferTo,
+      commitIndex: raft.commitIndex,
+      appliedIndex: applier.index,
+      snapshotIndex: raft.snapshotIndex,
+      lastIndex: raft.lastIndex,
+    };
+  }
+
+  #roleIn({ raft }: Engine): NodeStatus['role'] {
+    const { phase, storeId } = this.#lifecycle;
+    if (phase === 'stopped') return phase;
+    return memberOf(raft.membership, this.id)?.storeId === storeId ? raft.role : 'joining';
   }
 
   #addressOf(engine: Engine, id: NodeId): string | undefined {
