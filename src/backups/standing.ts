@@ -31,7 +31,7 @@ export function hasEnded({ records: [top], backups: [newest] }: Look): boolean {
   return newest?.isFinal === true && newest.epoch === top?.epoch;
 }
 
-/** Whether the highest epoch is that of a release command: one process, whose disk ends with it. */
+/** Whether the highest epoch is a release command's: one process, whose disk ends with it. */
 export function isOfCommand({ records: [top] }: Look): boolean {
   return top?.isEphemeral === true && top.members.length === 0;
 }

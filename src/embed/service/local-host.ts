@@ -103,13 +103,10 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
         { backups, log, hooks },
       );
       running = storeNode(node, server);
-      if (hasBackups) unmarkUnsaved(path);
-      else if (setup.data !== undefined) markUnsaved(path, service.name);
+      noteBackups(local);
       const { leases } = server.registry.leaderSide;
       lock.sessionsLeft = () => leases.lastLeft;
-      // A script's only call must not find the lock of a dead process.
-      for (let left = EXPIRY.polls; left > 0 && !leases.isCurrent && !signal.aborted; left--)
-        await pause(EXPIRY.pollMs, backgroundEnvironment, signal);
+      await awaitExpiry(server, signal);
       return running;
     },
   };
@@ -123,6 +120,18 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     await serveProbes(local, probes.signal);
   }
   return opened;
+}
+
+function noteBackups({ path, setup }: Local): void {
+  if (setup.backups !== undefined) unmarkUnsaved(path);
+  else if (setup.data !== undefined) markUnsaved(path, setup.clusterName);
+}
+
+/** A script's only call must not find the lock of a dead process. */
+async function awaitExpiry({ registry }: RunningServer, signal: AbortSignal): Promise<void> {
+  const { leases } = registry.leaderSide;
+  for (let left = EXPIRY.polls; left > 0 && !leases.isCurrent && !signal.aborted; left--)
+    await pause(EXPIRY.pollMs, backgroundEnvironment, signal);
 }
 
 function storeNode(node: StartedRegistry, server: RunningServer): StoreNode {
