@@ -1,4 +1,5 @@
 /** Every call on keys and their locks, in sessions that end, checked against one model. */
+import { op } from '../../src/client/index.ts';
 import { registryModel } from '../checkers/registry/registry.ts';
 import { Round } from './registry/round.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
@@ -40,8 +41,10 @@ export const registryWorkload: CreateWorkload = (first = 0) => {
   };
 };
 
+/** `registry.expire` would not do, since it has another way for older clusters. */
 function acceptsNewestCall({ registry }: WorkloadContext): Promise<boolean> {
-  return registry.expire('registry/absent', '1s').then(
+  const txn = registry.txn().then(op.expire('registry/absent', '1s'));
+  return txn.commit().then(
     () => true,
     () => false,
   );

@@ -83,6 +83,19 @@ test('[KIT-770] `registry` is in each run whose cluster is sure to get its calls
   }
 });
 
+test('[KIT-770] `registry` waits until an upgraded cluster has the newest level', async () => {
+  const upgraded = {
+    ...configuration,
+    newestLevels: [3],
+    settings: { ...configuration.settings, levelDelayMs: 8_000 },
+    mix: [{ workload: 'registry', clients: [0], pace: 1 }],
+  };
+  const faults = faultsOf(1, upgraded, {}).filter(({ type }) => type === 'upgrade');
+  const { record } = await runSimulation({ seed: 1, configuration: upgraded, faults });
+  assert.equal(outcomeOf(record), 'passed', record.violation?.message);
+  assert.ok(record.history.every(({ error }) => error !== 'invalid-command'));
+});
+
 test('[KIT-770] a fault of a client hits one client of each workload', () => {
   const all = SEEDS.map((seed) => faultsOf(seed, configuration, {}));
   const cuts = all.flat().flatMap((fault) => (fault.type === 'clientCut' ? fault.client : []));

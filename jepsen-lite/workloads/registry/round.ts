@@ -28,6 +28,8 @@ const RECENT = 4;
 const SHARES = { unrenewed: 0.35, ownSession: 0.1, retired: 0.3, slowEvent: 0.1 };
 const MAX_PAUSE_MS = 10;
 const SLOW_EVENT_MS = 150;
+/** A final call must not time out, and this one waits for the slow reader of the watch. */
+const FINAL_PROGRESS = { timeout: '5s' };
 /** More keys than a command expires besides those that it names. */
 const BACKLOG = { keys: 17, maxTtlMs: 100 };
 
@@ -67,7 +69,8 @@ export class Round {
     for (let steps = 0; goesOn(steps) && (await this.#next()); steps++) {
       await context.pause(context.random() * MAX_PAUSE_MS);
     }
-    const reached = await context.invoke('watch-progress', {}, () => watch.progress());
+    const patience = this.#sessionsLast ? FINAL_PROGRESS : {};
+    const reached = await context.invoke('watch-progress', {}, () => watch.progress(patience));
     await watch.close();
     await following;
     const output = { events, isComplete: reached !== undefined };
