@@ -7,3 +7,4 @@ export { startReplica } from './replica/replica-node.ts';
 export { restore } from './restore.ts';
 export { openLocal } from './service/local-host.ts';
 export { startStateMachineNode } from './state-machine-node.ts';
+export { checkNoneUnsaved, unmarkUnsaved } from './service/unsaved-data.ts';

@@ -4,9 +4,7 @@ import type { ConnectOptions } from '../../client/index.ts';
 import { connectSettings, type ConnectSettings } from '../../client/values/settings.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { loggingTo } from '../client-log.ts';
-import { containerLaunchers, volumes } from '../container.ts';
 import { nodeCode } from '../node-loader.ts';
-import { platformOf } from '../platforms.ts';
 import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
@@ -16,7 +14,6 @@ import { backgroundEnvironment } from './lifetime.ts';
 import { ANY_PORT, asLocal } from './local-backend.ts';
 import { describeRecovery, replicaStore } from './replica-store.ts';
 import { checkStoreOption, storeForChecks } from './store-option.ts';
-import { checkNoneUnsaved, unmarkUnsaved } from './unsaved-data.ts';
 
 /**
  * @param options the result of `withVariables`
@@ -54,8 +51,6 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
   const setup = { ...options, clusterName: name, discover, create, ephemeral };
   const discovery = resolveDiscovery({ ...setup, store: storeForChecks(options.store) });
   const { handOverMs, node: resolved, isEphemeral } = discovery;
-  const isHosted = platformOf(process.env) !== undefined || containerLaunchers() !== undefined;
-  if (isInMemory && isHosted && options.restore === undefined) checkNoneUnsaved(name, volumes());
   const others = typeof discover === 'function' ? '' : ` at ${String(discover)}`;
   const recovery = isInMemory ? '' : `. ${describeRecovery(discovery)}`;
   return {
@@ -65,7 +60,8 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
     hasBackups: options.backups !== undefined,
     stop: { handOverMs, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     async open({ signal, hosts }) {
-      const { startReplica } = await nodeCode.load();
+      const { startReplica, checkNoneUnsaved, unmarkUnsaved } = await nodeCode.load();
+      if (isInMemory && options.restore === undefined) checkNoneUnsaved(name);
       const node = await prepare()
         .then((store) => startReplica({ ...setup, store, signal }))
         .catch(withRemedyForScripts);

@@ -3,6 +3,8 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { holderFolder } from '../../log-store/lock/holder-file.ts';
+import { containerLaunchers, volumes } from '../container.ts';
+import { platformOf } from '../platforms.ts';
 
 const fileOf = (data: string): string => join(holderFolder(data), 'unsaved');
 
@@ -17,11 +19,12 @@ export function unmarkUnsaved(data: string): void {
 }
 
 /**
- * Looks at the top two levels of each volume.
+ * Looks at the top two levels of each volume, on a platform or in a container.
  * @throws HoldfastError `configuration-mismatch`
  */
-export function checkNoneUnsaved(name: string, volumes: readonly string[]): void {
-  const data = volumes
+export function checkNoneUnsaved(name: string): void {
+  if (platformOf(process.env) === undefined && containerLaunchers() === undefined) return;
+  const data = volumes()
     .flatMap((volume) => [volume, ...foldersIn(volume)])
     .find((folder) => unlessDenied(() => readFileSync(fileOf(folder), 'utf8')) === name);
   if (data === undefined) return;
