@@ -104,8 +104,13 @@ export function platformOf(variables: Variables): Platform | undefined {
   return platformsFor(variables).find(({ signs }) => signs.some((one) => variables[one]));
 }
 
+/** Like `platformOf`, but undefined where the platform is only emulated. */
+export function deployedPlatform(variables: Variables): Platform | undefined {
+  return isEmulated(variables) ? undefined : platformOf(variables);
+}
+
 /** Whether a platform's tool runs the program on a laptop, with that platform's variables. */
-export function isEmulated(variables: Variables): boolean {
+function isEmulated(variables: Variables): boolean {
   const signs = ['AWS_SAM_LOCAL', 'IS_OFFLINE', 'IS_LOCAL', 'FUNCTIONS_EMULATOR', 'NETLIFY_DEV'];
   if (signs.some((one) => variables[one])) return true;
   return variables['VERCEL_REGION'] === 'dev1' || variables['NODE_ENV'] === 'development';

@@ -1,7 +1,7 @@
 /** Decides at a start whether a service's variables can outlast the next deploy of its host. */
 import { HoldfastError } from '../../base/index.ts';
 import type { Variables } from '../../settings/variable-names.ts';
-import { isEmulated, platformOf } from '../platforms.ts';
+import { deployedPlatform } from '../platforms.ts';
 import { signOfProduction } from '../production.ts';
 
 export const HOSTS = 'See docs/reference/hosts.md';
@@ -29,7 +29,7 @@ export function checkDevelopment(variables: Variables): void {
   const hasSecret = variables['HOLDFAST_SECRET'] || variables['HOLDFAST_SECRET_FILE'];
   const sign = signOfProduction(variables) ?? (hasSecret ? 'with a secret' : undefined);
   if (sign === undefined) return;
-  const platform = isEmulated(variables) ? undefined : platformOf(variables);
+  const platform = deployedPlatform(variables);
   const rule = `this process runs ${sign}, so set HOLDFAST_DISCOVER or HOLDFAST_ENDPOINTS`;
   const harm = `Otherwise each machine or container would ${SEPARATE}`;
   const remedy = platform?.remedy ?? ANY_HOST;
@@ -41,7 +41,7 @@ export function checkDevelopment(variables: Variables): void {
  * @throws HoldfastError `invalid-argument` where no deploy can keep them
  */
 export function checkLocal(variables: Variables, place: LocalPlace): string | undefined {
-  const platform = isEmulated(variables) ? undefined : platformOf(variables);
+  const platform = deployedPlatform(variables);
   const { path, lacksVolume, hasBackups, isContainer } = place;
   if (platform === undefined && !isContainer) return undefined;
   const { name, local, remedy = ANY_HOST } = platform ?? {};

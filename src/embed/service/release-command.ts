@@ -9,7 +9,7 @@ import type { ConnectSettings } from '../../client/values/settings.ts';
 import type { Variables } from '../../settings/variable-names.ts';
 import { formatAddress, parseAddress } from '../../wire/index.ts';
 import { isLocalOnly } from '../exposure.ts';
-import { AS_CLIENT, isEmulated, platformOf } from '../platforms.ts';
+import { AS_CLIENT, deployedPlatform } from '../platforms.ts';
 import type { ServiceOptions } from './api.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { asClient } from './client-backend.ts';
@@ -33,7 +33,7 @@ export function releaseCommandOf(
   { data, listen }: ServiceOptions,
   isServer: boolean,
 ): ReleaseCommand | undefined {
-  const platform = isEmulated(variables) ? undefined : platformOf(variables);
+  const platform = deployedPlatform(variables);
   const { privateName: host, isCommand } = platform ?? {};
   if (!(isCommand ?? (host !== undefined && data !== undefined && !isServer))) return undefined;
   const fact = 'this command has no volume, and does not reach the instance with the data';
