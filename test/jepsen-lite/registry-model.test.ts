@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { registryModel } from '../../jepsen-lite/checkers/registry/registry.ts';
+import { RoundModel } from '../../jepsen-lite/checkers/registry/round.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { randomFor } from '../../jepsen-lite/simulation/random.ts';
 import { ClientRecord, OperationRecorder } from '../../jepsen-lite/workloads/client-record.ts';
@@ -45,6 +46,7 @@ test('[KIT-90] the model finds a wrong result, rejection, change and event', () 
   const changes: [f: string, text: RegExp, replacement: string, message: RegExp][] = [
     ['put', /"version":1/, '"version":2', /must return/],
     ['delete', /"error":"locked"/, '"error":"not-held"', /must fail with locked/],
+    ['put', /"error":"state-full"/, '"error":"not-held"', /must fail with state-full/],
     ['read-changes', /"cause":"expired"/, '"cause":"request"', /nothing explains/],
     ['watched', /"revision":\d+/, '"revision":0', /the watch got/],
   ];
@@ -53,6 +55,36 @@ test('[KIT-90] the model finds a wrong result, rejection, change and event', () 
       one.f === f ? JSON.parse(JSON.stringify(one).replace(text, replacement)) : one,
     );
     assert.match(Object(registryModel.check(altered)).message, message);
+  }
+});
+
+function observedPut(key: string, revision: number, time: number, options: { ttl?: number }) {
+  const revisions = { createRevision: revision, modRevision: revision };
+  const record = { key, value: '', version: 1, ...revisions, expiresAt: options.ttl };
+  const changed = { revision, time, changes: [{ type: 'put', key, record }] };
+  const seen = { revisions: [changed], doubted: [], grants: [] };
+  return { call: { type: 'put', key, value: '', options }, record, seen };
+}
+
+test('[KIT-90] the model finds a transaction that compares or reads a key after its TTL', () => {
+  const first = observedPut('a', 1, 0, { ttl: 5 });
+  const uses = [
+    { conditions: [{ type: 'exists', keys: 'a' }], reads: [], results: [] },
+    { conditions: [], reads: [{ type: 'get', key: 'a', options: {} }], results: [first.record] },
+    { conditions: [], reads: [{ type: 'count', options: {} }], results: [1] },
+  ];
+  for (const { conditions, reads, results } of uses) {
+    const verdictAt = (time: number) => {
+      const model = new RoundModel();
+      const step = (call: object, output: object, seen: object) =>
+        model.step(Object({ value: { session: 0, call }, output }), Object(seen));
+      assert.equal(step(first.call, first.record, first.seen), undefined);
+      const { call, record, seen } = observedPut('b', 2, time, {});
+      const txn = { type: 'txn', conditions, success: [...reads, call], failure: [] };
+      return step(txn, { succeeded: true, results: [...results, record] }, seen);
+    };
+    assert.equal(verdictAt(4), undefined);
+    assert.match(verdictAt(5)!, /a must have expired/);
   }
 });
 

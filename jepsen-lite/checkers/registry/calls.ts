@@ -123,11 +123,20 @@ type InvalidCall = Readonly<{ type: 'invalid'; key: string; mistake: Mistake }>;
 
 export type Call = KeyCall | LockCall | SessionCall | InvalidCall;
 
+/** `bytes` counts keys and values. */
+export interface Quota {
+  readonly prefix: string;
+  readonly keys: number;
+  readonly bytes: number;
+}
+
 /** The `value` of a call's operation. Session 0 is the client's own, which holds nothing. */
 export interface Step {
   readonly round: string;
   readonly session: number;
   readonly call: Call;
+  /** The same for all steps of a round. */
+  readonly quota?: Quota;
 }
 
 export interface KeyRecord {

@@ -2,7 +2,7 @@
 import type { Condition, KeyCall, KeyRecord, Keys, Op, PutTerms, Swap, Txn } from './calls.ts';
 import { checkWrite, fencesOf, lock } from './locks.ts';
 import { covers, isMet, pageOf, selected, viewOf } from './reads.ts';
-import { recordOf, type Trial } from './state.ts';
+import { recordOf, type State, type Trial } from './state.ts';
 
 type Simple = Exclude<Op, Txn>;
 type Content = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
@@ -47,8 +47,7 @@ function swap(trial: Trial, { key, expected, value, options }: Swap): unknown {
 function transact(trial: Trial, whole: Op): unknown {
   if (changesTwice([whole])) trial.errors.push('invalid-argument');
   excuseFences(trial, whole);
-  const succeeds = (txn: Txn): boolean => txn.conditions.every((one) => isMet(trial.before, one));
-  const branchOf = (txn: Txn): readonly Op[] => (succeeds(txn) ? txn.success : txn.failure);
+  const branchOf = (txn: Txn): readonly Op[] => chosenBranch(trial.before, txn);
   // A revision has one version of a key, so each write of it has the TTL of the last `expire`.
   const ends = new Map<string, number>();
   for (const op of leavesOf(whole, branchOf)) {
@@ -56,7 +55,7 @@ function transact(trial: Trial, whole: Op): unknown {
   }
   const run = (op: Op): unknown =>
     op.type === 'txn'
-      ? { succeeded: succeeds(op), results: branchOf(op).map(run) }
+      ? { succeeded: succeeds(trial.before, op), results: branchOf(op).map(run) }
       : execute(trial, op, ends);
   return run(whole);
 }
@@ -136,6 +135,27 @@ function remove(trial: Trial, keys: Keys): KeyRecord[] {
   for (const { key } of removed) checkWrite(trial, key);
   state.records = state.records.filter((one) => !removed.includes(one));
   return removed;
+}
+
+/** The records that an operation compares or reads in the present, in the branches that run. */
+export function readBy(state: State, op: Op): KeyRecord[] {
+  if (op.type === 'get') return state.records.filter(({ key }) => key === op.key);
+  if (op.type === 'list' || op.type === 'count') {
+    return op.options.revision === undefined ? selected(state, op.options) : [];
+  }
+  if (op.type !== 'txn') return [];
+  const compared = state.records.filter(({ key }) => {
+    return op.conditions.some((one) => 'keys' in one && covers(one.keys, key));
+  });
+  return [...compared, ...chosenBranch(state, op).flatMap((one) => readBy(state, one))];
+}
+
+function succeeds(state: State, { conditions }: Txn): boolean {
+  return conditions.every((one) => isMet(state, one));
+}
+
+function chosenBranch(state: State, txn: Txn): readonly Op[] {
+  return succeeds(state, txn) ? txn.success : txn.failure;
 }
 
 function bothBranches({ success, failure }: Txn): readonly Op[] {

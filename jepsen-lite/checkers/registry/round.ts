@@ -5,9 +5,10 @@
 import type { Operation } from '../../history/operation.ts';
 import type { Call, Change, Observation, Revision, Step, WatchReport } from './calls.ts';
 import { MISTAKES } from './calls.ts';
-import { keyResult } from './keys.ts';
+import { keyResult, readBy } from './keys.ts';
 import { lockResult, withoutSessions } from './locks.ts';
-import { changesBetween, EMPTY, holdersOf, recordOf, type State, type Trial } from './state.ts';
+import { changesBetween, EMPTY, exceeds, holdersOf, recordOf } from './state.ts';
+import type { State, Trial } from './state.ts';
 
 /** These calls need not be made in the session of their step. */
 const SESSIONLESS: ReadonlySet<Call['type']> = new Set([
@@ -91,7 +92,7 @@ export class RoundModel {
     next: Revision | undefined,
     doubted: readonly number[],
   ): Outcome {
-    const { session, call } = value as Step;
+    const { session, call, quota } = value as Step;
     const { revision = 0, time = 0, changes = [] } = next ?? {};
     const states = { before, state: { ...before }, stateAt: this.#stateAt };
     const trial: Trial = { ...states, session, revision, time, errors: [], excuses: [] };
@@ -100,6 +101,7 @@ export class RoundModel {
     if (hasEnded && !SESSIONLESS.has(call.type)) errors.push('session-expired');
     if (hasEnded || doubted.includes(session)) excuses.push('session-expired');
     const result = resultOf(trial, call);
+    if (quota !== undefined && exceeds(state, quota)) errors.push('state-full');
     if (error !== undefined && [...errors, ...excuses].includes(error)) return [];
     if (errors.length > 0) return `it must fail with ${[...new Set(errors)].join(' or ')}`;
     if (error !== undefined) return `it must not fail with ${error}`;
@@ -110,11 +112,13 @@ export class RoundModel {
     if (textOf(result) !== textOf(output)) {
       return `it must return ${textOf(result)}, not ${textOf(output)}`;
     }
+    // The time of a call without a revision is unknown.
+    if (due.length === 0) return [];
     // Only the end of a session may find keys that are due.
-    const written = call.type === 'closeSession' ? [] : due;
-    const overdue = written.find(({ key }) => isDue(recordOf(before, key), time));
-    if (overdue !== undefined) return `${overdue.key} must have expired before it`;
-    return due.length > 0 ? [state] : [];
+    if (call.type === 'closeSession') return [state];
+    const used = [...due, ...(call.type === 'txn' ? readBy(before, call) : [])];
+    const overdue = used.find(({ key }) => isDue(recordOf(before, key), time));
+    return overdue === undefined ? [state] : `${overdue.key} must have expired before it`;
   }
 }
 

@@ -1,5 +1,5 @@
 /** The state of the model, which shares no code with the registry. */
-import type { Change, KeyRecord, LockTerms } from './calls.ts';
+import type { Change, KeyRecord, LockTerms, Quota } from './calls.ts';
 
 export interface QueueEntry {
   readonly key: string;
@@ -38,6 +38,12 @@ export interface Trial {
 
 export function recordOf({ records }: State, key: string): KeyRecord | undefined {
   return records.find((one) => one.key === key);
+}
+
+export function exceeds({ records }: State, quota: Quota): boolean {
+  const counted = records.filter(({ key }) => key.startsWith(quota.prefix));
+  const bytes = counted.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  return counted.length > quota.keys || bytes > quota.bytes;
 }
 
 export function modeOf({ limit, mode = 'exclusive' }: LockTerms): string {

@@ -3,13 +3,14 @@
  * call, so the model knows when keys and sessions have expired. A round ends at its first doubt.
  */
 import { HoldfastError, op, type Watch } from '../../../src/client/index.ts';
-import type { Call, Grant, Observation, Watched } from '../../checkers/registry/calls.ts';
+import type { Call, Grant, Observation, Quota, Watched } from '../../checkers/registry/calls.ts';
 import { pick } from '../random-choice.ts';
 import { closeSession, openSession } from '../session-use.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { Actor } from './actor.ts';
 import { drawCall } from './draws.ts';
 import { plainEvent, plainResult, plainRevision } from './outputs.ts';
+import { drawQuota, underQuota } from './quotas.ts';
 
 /** The codes that the model decides on. Faults cause the others. */
 const REJECTIONS: ReadonlySet<string> = new Set([
@@ -37,6 +38,9 @@ export class Round {
   readonly #context: WorkloadContext;
   /** The prefix of all keys of the round. */
   readonly #name: string;
+  /** The prefix of the keys that the drawn calls name. */
+  readonly #keyPrefix: string;
+  readonly #quota: Quota | undefined;
   readonly #sessionsLast: boolean;
   readonly #opened: Actor[] = [];
   readonly #own: Actor;
@@ -54,10 +58,17 @@ export class Round {
     this.#sessionsLast = sessions === 'lasting';
     this.#context = context;
     this.#name = name;
+    this.#keyPrefix = `${name}keys/`;
+    this.#quota = this.#sessionsLast ? undefined : drawQuota(context, this.#keyPrefix);
     this.#own = new Actor(context, this.#onGrant);
   }
 
-  async play(goesOn: (steps: number) => boolean): Promise<void> {
+  play(goesOn: (steps: number) => boolean): Promise<void> {
+    const play = (): Promise<void> => this.#playSteps(goesOn);
+    return this.#quota === undefined ? play() : underQuota(this.#context, this.#quota, play);
+  }
+
+  async #playSteps(goesOn: (steps: number) => boolean): Promise<void> {
     const context = this.#context;
     const { registry } = context;
     const revision = await context.invoke('read-revision', {}, () => registry.revision());
@@ -100,7 +111,7 @@ export class Round {
     const actor = context.random() < SHARES.ownSession ? this.#own : pick(context, this.#acting);
     const call = drawCall({
       random: () => context.random(),
-      prefix: `${this.#name}keys/`,
+      prefix: this.#keyPrefix,
       lastKey: this.#lastKey,
       session: actor.id,
       sessions: this.#opened.slice(-RECENT).map(({ id }) => id),
@@ -145,7 +156,7 @@ export class Round {
     const round = this.#name;
     const what = {
       ...('key' in call && { key: call.key }),
-      value: { round, session: actor.id, call },
+      value: { round, session: actor.id, call, ...(this.#quota && { quota: this.#quota }) },
     };
     let isClear = true;
     const make = (): Promise<unknown> =>
@@ -184,7 +195,6 @@ export class Round {
 }
 
 function isRejection(error: unknown): boolean {
-  return (
-    error instanceof HoldfastError && error.outcome !== 'unknown' && REJECTIONS.has(error.code)
-  );
+  if (!(error instanceof HoldfastError) || error.outcome === 'unknown') return false;
+  return REJECTIONS.has(error.code) || error.fields?.limit?.startsWith('quota') === true;
 }
