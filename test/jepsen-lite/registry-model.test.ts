@@ -8,15 +8,18 @@ import { randomFor } from '../../jepsen-lite/simulation/random.ts';
 import { ClientRecord, OperationRecorder } from '../../jepsen-lite/workloads/client-record.ts';
 import { registryWorkload } from '../../jepsen-lite/workloads/registry.ts';
 import type { WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
-import { op, testService } from '../../src/index.ts';
+import { HoldfastError, op, testService } from '../../src/index.ts';
 import { VirtualService } from '../embed/support/virtual-service.ts';
 
 class Recorder extends OperationRecorder {
   nowNs = () => this.size;
 }
 
-async function historyOf(seed: number, operations: number): Promise<Operation[]> {
-  const rig = new VirtualService();
+async function historyOf(
+  seed: number,
+  operations: number,
+  rig = new VirtualService(),
+): Promise<Operation[]> {
   const recorder = new Recorder();
   const client = new ClientRecord(recorder, 'test');
   const context: WorkloadContext = {
@@ -86,6 +89,31 @@ test('[KIT-90] the model finds a transaction that compares or reads a key after 
     assert.equal(verdictAt(4), undefined);
     assert.match(verdictAt(5)!, /a must have expired/);
   }
+});
+
+test('[KIT-90] a read may omit a key that is due and not yet deleted, but none earlier', () => {
+  const first = observedPut('a', 1, 0, { ttl: 5 });
+  const verdictAt = (time: number, options: object) => {
+    const count = { type: 'count', options };
+    const read = { call: count, record: 0, seen: { ...first.seen, revisions: [] } };
+    const steps = [first, read, observedPut('b', 2, time, {})];
+    const operations = steps.flatMap(({ call, record, seen }) => [
+      { f: call.type, type: 'ok', value: { round: '', session: 0, call }, output: record },
+      { f: 'read-changes', type: 'ok', value: { round: '' }, output: seen },
+    ]);
+    return registryModel.check(Object(operations));
+  };
+  for (const options of [{}, { revision: 1 }]) {
+    assert.equal(verdictAt(5, options).type, 'ok');
+    assert.match(Object(verdictAt(4, options)).message, /must return 1, not 0/);
+  }
+});
+
+test('[KIT-90] a rejection that no fault causes is a violation', async () => {
+  const rig = new VirtualService();
+  rig.other.registry.delete = () => Promise.reject(new HoldfastError('too-large', 'planted'));
+  const verdict = registryModel.check(await historyOf(1, 500, rig));
+  assert.match(Object(verdict).message, /has failed with too-large/);
 });
 
 test("[REG-53] a count at the latest revision leaves out its transaction's writes", async () => {

@@ -17,9 +17,10 @@ export const registryModel: Checker = {
           const wrong = model.watched(report);
           if (wrong !== undefined) return illegal(wrong, [operation]);
           checked.events += report.events.length;
-        } else if (operation.f === 'read-changes' && operation.type === 'ok') {
+        } else if (isObservation(operation)) {
           const call = operations[i - 1]!;
-          const wrong = model.step(call, operation.output as Observation);
+          const nextTime = firstTimeIn(operations.slice(i + 1));
+          const wrong = model.step(call, { ...(operation.output as Observation), nextTime });
           if (wrong !== undefined)
             return illegal(`${described(call)}: ${wrong}`, [call, operation]);
           checked[call.type === 'ok' ? 'calls' : 'rejections']++;
@@ -30,6 +31,15 @@ export const registryModel: Checker = {
     return { type: 'ok', how: 'model', checked };
   },
 };
+
+function isObservation({ f, type }: Operation): boolean {
+  return f === 'read-changes' && type === 'ok';
+}
+
+function firstTimeIn(operations: readonly Operation[]): number | undefined {
+  const seen = operations.filter(isObservation).map(({ output }) => output as Observation);
+  return seen.find(({ revisions }) => revisions.length > 0)?.revisions[0]!.time;
+}
 
 function roundsOf(history: readonly Operation[]): Iterable<Operation[]> {
   const rounds = new Map<string, Operation[]>();

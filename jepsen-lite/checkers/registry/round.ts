@@ -27,6 +27,11 @@ interface Moment extends Revision {
   readonly state: State;
 }
 
+interface Seen extends Observation {
+  /** The time of the round's first revision after these; undefined if none was observed. */
+  readonly nextTime: number | undefined;
+}
+
 /** The states after each of some revisions, or what contradicts them. */
 type Outcome = State[] | string;
 
@@ -35,7 +40,7 @@ export class RoundModel {
   #state: State = EMPTY;
 
   /** Returns what contradicts the model, if anything does. */
-  step(operation: Operation, seen: Observation): string | undefined {
+  step(operation: Operation, seen: Seen): string | undefined {
     const { revisions } = seen;
     const places = Array.from({ length: revisions.length + 1 }, (_, place) => place);
     const outcomes = places.map((place) => this.#withCallAt(place, operation, seen));
@@ -76,11 +81,12 @@ export class RoundModel {
   readonly #stateAt = (revision: number): State =>
     this.#moments.findLast((one) => one.revision <= revision)?.state ?? EMPTY;
 
-  #withCallAt(place: number, operation: Operation, { revisions, doubted }: Observation): Outcome {
+  #withCallAt(place: number, operation: Operation, seen: Seen): Outcome {
+    const { revisions, doubted } = seen;
     const earlier = withoutCall(this.#state, revisions.slice(0, place), doubted);
     if (typeof earlier === 'string') return earlier;
     const before = earlier.at(-1) ?? this.#state;
-    const own = this.#call(before, operation, revisions[place], doubted);
+    const own = this.#call(before, operation, revisions[place], seen);
     if (typeof own === 'string') return own;
     const later = withoutCall(own[0] ?? before, revisions.slice(place + own.length), doubted);
     return typeof later === 'string' ? later : [...earlier, ...own, ...later];
@@ -90,7 +96,7 @@ export class RoundModel {
     before: State,
     { value, error, output }: Operation,
     next: Revision | undefined,
-    doubted: readonly number[],
+    { doubted, nextTime = Infinity }: Seen,
   ): Outcome {
     const { session, call, quota } = value as Step;
     const { revision = 0, time = 0, changes = [] } = next ?? {};
@@ -109,7 +115,8 @@ export class RoundModel {
     if (due.length > 0 && sortedText(due) !== sortedText(changes)) {
       return `it must change ${sortedText(due)}`;
     }
-    if (textOf(result) !== textOf(output)) {
+    const results = [result, ...this.#readsWithoutDue(trial, call, next?.time ?? nextTime)];
+    if (!results.map(textOf).includes(textOf(output))) {
       return `it must return ${textOf(result)}, not ${textOf(output)}`;
     }
     // The time of a call without a revision is unknown.
@@ -119,6 +126,20 @@ export class RoundModel {
     const used = [...due, ...(call.type === 'txn' ? readBy(before, call) : [])];
     const overdue = used.find(({ key }) => isDue(recordOf(before, key), time));
     return overdue === undefined ? [state] : `${overdue.key} must have expired before it`;
+  }
+
+  /** A read omits due keys even before they are deleted. Its time is `latest` at most. */
+  #readsWithoutDue(trial: Trial, call: Call, latest: number): unknown[] {
+    if (call.type !== 'get' && call.type !== 'list' && call.type !== 'count') return [];
+    const { revision = Infinity } = call.options;
+    const read = revision === Infinity ? trial.before : this.#stateAt(revision);
+    const until = this.#moments.find((one) => one.revision > revision)?.time ?? latest;
+    return read.records
+      .filter((one) => isDue(one, until))
+      .map(({ expiresAt }) => {
+        const state = { ...read, records: read.records.filter((one) => !isDue(one, expiresAt!)) };
+        return keyResult({ ...trial, state, stateAt: () => state }, call);
+      });
   }
 }
 
@@ -160,7 +181,7 @@ function isDue(
   one: { readonly expiresAt?: number | undefined } | undefined,
   time: number,
 ): boolean {
-  return (one?.expiresAt ?? Infinity) <= time;
+  return one?.expiresAt !== undefined && one.expiresAt <= time;
 }
 
 /** Applies revisions that no call has made. */

@@ -19,6 +19,12 @@ const REJECTIONS: ReadonlySet<string> = new Set([
   'lock-conflict',
   'session-expired',
   'invalid-argument',
+  // No drawn call may fail with these.
+  'internal',
+  'invalid-key',
+  'invalid-value',
+  'not-found',
+  'too-large',
 ]);
 const SESSIONS = 3;
 /** The least TTL that a cluster accepts by default. */
