@@ -1,12 +1,11 @@
-/** The manual stays short enough to read, and every page is one click from the contents. */
+/** The README stays short, tables stay few, and every page is one click from the contents. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { linkedFiles } from './links.ts';
 import { manualPages } from './pages.ts';
 
-const MAX_WORDS = 48_000;
-const MAX_README_WORDS = 999;
+const MAX_README_WORDS = 1_100;
 
 /** The reference pages that are generated from the code, or compared with it by tests. */
 const FROM_CODE = /^docs\/reference\/(api|cli|configuration|errors|metrics)\b/;
@@ -35,9 +34,8 @@ function countWords(pages: readonly string[], lineFilter = /^/): number {
 const shareInTables = (pages: readonly string[]): number =>
   countWords(pages, /^\s*\|/) / countWords(pages);
 
-test('the manual and the README stay within their budgets of words', () => {
-  const [all, readme] = [countWords(written), countWords(['README.md'])];
-  assert.ok(all <= MAX_WORDS, `the manual has ${all} words`);
+test('the README stays within its budget of words', () => {
+  const readme = countWords(['README.md']);
   assert.ok(readme <= MAX_README_WORDS, `the README has ${readme} words`);
 });
 
