@@ -8,6 +8,7 @@ import { median, percentiles } from '../../bench/measure/statistics.ts';
 import { cpuMsOfAll } from '../../bench/measure/usage.ts';
 import { inRounds } from '../../bench/measure/rounds.ts';
 import { contest, type Bench } from '../../bench/rows/family.ts';
+import { until } from '../support/until.ts';
 
 function row(contestant: string, ...perSecond: readonly number[]): Row {
   const runs = perSecond.map((value) => ({ perSecond: value }));
@@ -72,7 +73,8 @@ test('processor time is finer than a tick, and unknown if a server has ended', a
   // The scheduler updates the time of a running thread only at its own ticks.
   assert.ok(cpuMs > (before.user + before.system) / 1000 - 20, `${cpuMs}`);
   assert.ok(cpuMs <= (after.user + after.system) / 1000 + 1, `${cpuMs}`);
-  assert.notEqual(cpuMs % 10, 0);
+  // A single reading may be a whole number of ticks by chance.
+  await until('a time between two ticks', async () => (await cpuMsOfAll([process.pid])) % 10 !== 0);
   await assert.rejects(cpuMsOfAll([process.pid, undefined]), /a server has ended/);
 });
 
