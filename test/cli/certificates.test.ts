@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { thirdOf } from '../support/thirds.ts';
 import { buildOf, cliOf } from '../upgrade/builds.ts';
 import { RELEASES } from '../upgrade/releases.ts';
 import { lacks } from '../support/tools.ts';
@@ -11,7 +12,7 @@ import { SecuredCluster } from './secured-cluster.ts';
 
 const INITIAL_MEMBERS = ['a', 'b', 'c'];
 /** By default these certificates lead to the rule `id`. */
-const RULES = process.env['TEST_QUICK'] === '1' ? [undefined] : [undefined, 'address', 'any'];
+const RULES = thirdOf([undefined, 'address', 'any']);
 
 async function bootstrapped(rule: string | undefined, program?: string): Promise<SecuredCluster> {
   const cluster = new SecuredCluster(rule);

@@ -18,8 +18,8 @@ import type { DurableKind } from '../../src/cli/store-choice.ts';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
 import { backupStore, copyLogStore, Holdfast } from '../../src/index.ts';
 import { FileMedium } from '../../src/log-store/file/file-medium.ts';
-import { IS_QUICK } from '../support/forms.ts';
 import { freePorts } from '../support/ports.ts';
+import { runsThird } from '../support/thirds.ts';
 import { runCli } from './run-cli.ts';
 import { database, sealed, type Entry } from '../etcd/support/bolt.ts';
 
@@ -228,7 +228,7 @@ const SAMPLE = [
   'change-store sqlite',
   'restore level',
   'recover file',
-  ...(IS_QUICK ? [] : ['recover on a volume sqlite']),
+  ...(runsThird(1) ? ['recover on a volume sqlite'] : []),
 ];
 const isFull = process.env['FILL_SWEEP'] === 'all';
 

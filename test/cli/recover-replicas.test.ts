@@ -8,11 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { IS_QUICK } from '../support/forms.ts';
 import { freeAddresses } from '../support/ports.ts';
+import { inThird } from '../support/thirds.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
-const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined || IS_QUICK };
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pemFile = (name: string) => fileURLToPath(new URL(`${name}.pem`, FIXTURES));
 const READY = / serves 127\.0\.0\.1:\d+ from /;
@@ -219,12 +218,16 @@ async function keepsTheRegistryOfAThread(): Promise<void> {
 
 void describe('recover for running replicas', { concurrency: 2, timeout: 280_000 }, () => {
   void test('[REPLICA-78] it needs the id, and new and lost replicas join', recoversAndAdmitsAll);
-  void test("[REPLICA-78] with TLS it needs the replicas' certificate", LONG, keepsAccessClosed);
-  void test('[REPLICA-78] it prefers a slow standby to a spare', LONG, recoversWithoutVoters);
-  void test('[REPLICA-78] a spare alone begins an empty cluster', LONG, recoversFromSpare);
+  void test(
+    "[REPLICA-78] with TLS it needs the replicas' certificate",
+    inThird(2),
+    keepsAccessClosed,
+  );
+  void test('[REPLICA-78] it prefers a slow standby to a spare', inThird(3), recoversWithoutVoters);
+  void test('[REPLICA-78] a spare alone begins an empty cluster', inThird(1), recoversFromSpare);
   void test(
     '[REPLICA-78] the program of a replica on a thread follows',
-    LONG,
+    inThird(2),
     keepsTheRegistryOfAThread,
   );
 });

@@ -1,8 +1,8 @@
 /** The README's slow listings: three nodes of which one is killed, and the fault kit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FULL_ONLY } from '../support/forms.ts';
 import { freePorts } from '../support/ports.ts';
+import { inThird } from '../support/thirds.ts';
 import { linesOf, listing, promisedBy } from './readme.ts';
 
 const FIRST_PORT = 7521;
@@ -24,7 +24,7 @@ test("the README's count goes on after one of three nodes is killed", async () =
   assert.deepEqual((await linesOf(script)).toSorted(), promisedBy(script));
 });
 
-test("the README's simulations pass, and its planted bug is found", FULL_ONLY, async () => {
+test("the README's simulations pass, and its planted bug is found", inThird(2), async () => {
   const command = 'node node_modules/holdfast/bin/jepsen-lite.js';
   const script = listing('jepsen-lite').replaceAll('npx jepsen-lite', command);
   const lines = await linesOf(script);

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { simulate, type RegistryTest, type RunsResult } from '../../jepsen-lite/index.ts';
 import { IS_QUICK } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 
@@ -50,7 +51,7 @@ test('[KIT-652] the test file of the page finds the lost update', async () => {
   assert.match(stdout, /yours: violation of check: \d+ was written twice/);
 });
 
-test('[KIT-652] a look at the signal does not fix the counter', { skip: !isLong }, async () => {
+test('[KIT-652] a look at the signal does not fix the counter', inThird(2), async () => {
   const careful = unfenced
     .replace('async () =>', 'async ({ signal }) =>')
     .replace('await database.write', 'signal.throwIfAborted(); $&');

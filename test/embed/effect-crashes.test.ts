@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../src/index.ts';
-import { IS_QUICK } from '../support/forms.ts';
+import { thirdOf } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS, startCluster } from './support/cluster.ts';
@@ -39,7 +39,7 @@ const CASES = [
   [2, 'after'],
 ] as const;
 
-for (const [attempts, when] of IS_QUICK ? CASES.slice(0, 1) : CASES) {
+for (const [attempts, when] of thirdOf(CASES)) {
   test(`[SM-902] [SM-903] a crash ${when} call 1 of ${attempts} costs one replica`, async () => {
     const addresses = await freeAddresses(3);
     const all = addresses.map((listen) => replica(listen, addresses, attempts, CRASHES[when]));

@@ -12,7 +12,7 @@ import {
 } from '../../src/index.ts';
 import { RegistryStateMachine, type HostedMachine } from '../../src/registry/index.ts';
 import { BARE_HEADER, encodeCommand } from '../../src/registry/schema/codec/command.ts';
-import { FULL_ONLY } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS } from './support/cluster.ts';
@@ -178,7 +178,7 @@ const HELD = { holdLevel: true, settings: { electionTimeoutMs: 1500, stopTimeout
 
 test(
   '[SM-890] a leader that is elected during a migration renews sessions',
-  FULL_ONLY,
+  inThird(3),
   async () => {
     await using cluster = await deployment(HELD);
     using migration = await paused(cluster);
@@ -210,7 +210,7 @@ test('[SM-891] a node with the earlier code stops once the migration has succeed
 
 test(
   '[SM-891] after a rollback of all nodes during a migration, accept helps',
-  FULL_ONLY,
+  inThird(1),
   async () => {
     await using cluster = await deployment(HELD);
     using _ = await paused(cluster);
@@ -317,7 +317,7 @@ const tickets = (version: number) => ({
 
 test(
   '[SM-114] `raiseLevel` waits for the last migration, despite a second call',
-  FULL_ONLY,
+  inThird(2),
   async () => {
     const settings = { electionTimeoutMs: 2_000 };
     await using cluster = await deployment({ holdLevel: true, machines: tickets(1), settings });

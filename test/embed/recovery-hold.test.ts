@@ -5,12 +5,11 @@ import { openOperatorLink } from '../../src/embed/replica/operator-link.ts';
 import { connect, statusOf, type HoldfastNode, type JobRun } from '../../src/index.ts';
 import type { WatchOptions } from '../../src/index.ts';
 import { recoveryNote } from '../../src/system/index.ts';
-import { IS_QUICK } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { untilWith } from '../support/until.ts';
 import { emitting } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
-const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined || IS_QUICK };
 const until = untilWith({ withinMs: 100_000, everyMs: 20 });
 const DAY_MS = 24 * 3_600_000;
 
@@ -246,7 +245,11 @@ async function watchesGoOn(): Promise<void> {
 
 void describe('a recovered cluster', { concurrency: true, timeout: 200_000 }, () => {
   void test('[REPLICA-140] [REPLICA-141] it waits for former holders', waitsForFormerHolders);
-  void test('[REPLICA-140] a spare waits for holders it never knew', LONG, waitsForUnknownHolders);
+  void test(
+    '[REPLICA-140] a spare waits for holders it never knew',
+    inThird(3),
+    waitsForUnknownHolders,
+  );
   void test('[REPLICA-142] it reports what may be lost, also without the survivor', reportsTheLoss);
   void test('[REPLICA-143] watches that kept up go on', watchesGoOn);
   void test('[REPLICA-141] a holder or waiter gives its kept entry back', releasesKeptLocks);

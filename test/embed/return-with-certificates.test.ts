@@ -9,6 +9,7 @@ import {
   type RegistryNodeOptions,
   type ServerTls,
 } from '../../src/index.ts';
+import { thirdOf } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { SETTINGS } from './support/cluster.ts';
@@ -72,7 +73,7 @@ async function votes(id: string): Promise<void> {
   assert.equal(found?.text(), 'kept');
 }
 
-for (const rule of process.env['TEST_QUICK'] === '1' ? RULES.slice(1, 2) : RULES) {
+for (const rule of thirdOf(RULES)) {
   test(`[NODE-114] after a snapshot, empty nodes get in by the rule ${rule}`, async () => {
     const settings = { trailingEntries: 1 };
     await Promise.all(INITIAL_MEMBERS.map((id) => start(id, INITIAL_MEMBERS, rule, settings)));

@@ -14,7 +14,7 @@ import {
   type StartOptions,
 } from '../../src/index.ts';
 import { statusOf } from '../../src/client/index.ts';
-import { IS_QUICK } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 import { Texts } from './support/machines.ts';
@@ -37,7 +37,6 @@ function wordsMachine(isImmune: () => boolean) {
 const words = wordsMachine(() => false);
 /** For tests that need their leader to stay. They take long. */
 const CALM = { ...SETTINGS, electionTimeoutMs: 1500 };
-const LONG = { skip: process.env['HOLDFAST_LONG'] === undefined || IS_QUICK };
 const PATIENT = { timeout: '60s' } as const;
 
 function startWords(options: StartOptions): Promise<HoldfastNode> {
@@ -118,39 +117,43 @@ test('[SKIP-3] [SKIP-5] timers are skipped one by one, and their commands are ke
   );
 });
 
-test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LONG, async () => {
-  let immune = '';
-  const definitions = new Map(IDS.map((id) => [id, wordsMachine(() => id === immune)]));
-  await using cluster = await StuckCluster.bootstrap((options) => {
-    const machines = { words: definitions.get(options.id)! };
-    return Holdfast.start({ ...options, machines, settings: CALM });
-  });
-  const callsOn = (id: string) => cluster.node(id).machine(definitions.get(id)!);
-  await callsOn('a').propose('first');
-  immune = await cluster.node('a').waitForLeader();
-  const [lone = '', late = ''] = IDS.filter((id) => id !== immune);
-  await callsOn(immune).propose('poison');
-  const skipEntries = await cluster.tokens();
-  await cluster.node(immune).saveSnapshot();
-  await cluster.stop([late]);
+test(
+  '[SKIP-4] a minority skips nothing; a state with the entry is replaced',
+  inThird(1),
+  async () => {
+    let immune = '';
+    const definitions = new Map(IDS.map((id) => [id, wordsMachine(() => id === immune)]));
+    await using cluster = await StuckCluster.bootstrap((options) => {
+      const machines = { words: definitions.get(options.id)! };
+      return Holdfast.start({ ...options, machines, settings: CALM });
+    });
+    const callsOn = (id: string) => cluster.node(id).machine(definitions.get(id)!);
+    await callsOn('a').propose('first');
+    immune = await cluster.node('a').waitForLeader();
+    const [lone = '', late = ''] = IDS.filter((id) => id !== immune);
+    await callsOn(immune).propose('poison');
+    const skipEntries = await cluster.tokens();
+    await cluster.node(immune).saveSnapshot();
+    await cluster.stop([late]);
 
-  await cluster.restart([lone], { skipEntries });
-  const difference = `${lone} is set to skip ${skipEntries[0]} and ${immune} is not`;
-  await cluster.logged([lone, immune], new RegExp(difference));
-  assert.doesNotMatch(cluster.log(lone), /error skips|is the leader in term/);
+    await cluster.restart([lone], { skipEntries });
+    const difference = `${lone} is set to skip ${skipEntries[0]} and ${immune} is not`;
+    await cluster.logged([lone, immune], new RegExp(difference));
+    assert.doesNotMatch(cluster.log(lone), /error skips|is the leader in term/);
 
-  const rejected = await failure(cluster.restart([immune], { skipEntries }));
-  assert.equal(rejected.code, 'configuration-mismatch');
-  assert.match(
-    rejected.message,
-    /the snapshot of node . is past .* without this value in skipEntries/,
-  );
-  await cluster.restart([immune]);
-  await cluster.skip([late], skipEntries);
-  for (const id of IDS) assert.deepEqual(await callsOn(id).query(undefined, PATIENT), ['first']);
-  await cluster.ready(IDS);
-  assert.deepEqual(await callsOn(immune).query(undefined, { consistency: 'local' }), ['first']);
-});
+    const rejected = await failure(cluster.restart([immune], { skipEntries }));
+    assert.equal(rejected.code, 'configuration-mismatch');
+    assert.match(
+      rejected.message,
+      /the snapshot of node . is past .* without this value in skipEntries/,
+    );
+    await cluster.restart([immune]);
+    await cluster.skip([late], skipEntries);
+    for (const id of IDS) assert.deepEqual(await callsOn(id).query(undefined, PATIENT), ['first']);
+    await cluster.ready(IDS);
+    assert.deepEqual(await callsOn(immune).query(undefined, { consistency: 'local' }), ['first']);
+  },
+);
 
 test('[SKIP-6] a node that returns without the token gets a snapshot', async () => {
   await using cluster = await StuckCluster.bootstrap(startWords);
@@ -210,7 +213,7 @@ test('[SKIP-7] [SKIP-9] backupStore takes the right token, and no wrong one', as
   assert.deepEqual(restored?.status?.skippedEntries, [token]);
 });
 
-test('[SKIP-8] [SKIP-10] a raw state machine never sees a skipped entry', LONG, async () => {
+test('[SKIP-8] [SKIP-10] a raw state machine never sees a skipped entry', inThird(2), async () => {
   let isSkipping = false;
   const seen: string[] = [];
   const look = (command: Uint8Array): void => {

@@ -2,7 +2,6 @@
  * `npm run test:frameworks [-- NAME ...] [OPTIONS]`: installs the packed package into real
  * projects, which are made from the listings of their pages. The frameworks and their Node.js
  * come from the npm registry. `--verbose` shows all output, and `--keep` keeps all files.
- * `--quick` leaves out the standalone servers of Next.js, each of which needs another build.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -13,6 +12,7 @@ import { afterEach, before, describe, test } from 'node:test';
 import { parseArgs } from 'node:util';
 import { installNode } from '../../dist/bench/other-node.js';
 import { withoutTimingWarnings } from '../../dist/test/docs/timing-warnings.js';
+import { thirdOf } from '../../dist/test/support/thirds.js';
 import { FRAMEWORKS, NEST_11 } from './frameworks.mjs';
 import { killCommands, Project } from './project.mjs';
 
@@ -26,11 +26,11 @@ export async function POST() {
 }`;
 
 const flag = { type: 'boolean' };
-const options = { verbose: flag, keep: flag, quick: flag };
+const options = { verbose: flag, keep: flag };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const known = Object.keys(FRAMEWORKS);
 if (positionals.some((name) => !known.includes(name))) {
-  const flags = '[--verbose] [--keep] [--quick]';
+  const flags = '[--verbose] [--keep]';
   console.error(`usage: npm run test:frameworks -- [${known.join(' | ')}] ${flags}`);
   process.exit(2);
 }
@@ -221,7 +221,7 @@ function testWatchers(project) {
   });
 }
 
-for (const name of positionals.length > 0 ? positionals : known) {
+for (const name of positionals.length > 0 ? positionals : thirdOf(known)) {
   describe(name, () => {
     const framework = FRAMEWORKS[name];
     const project = new Project(join(directory, name), framework, nodeHome);
@@ -243,7 +243,7 @@ for (const name of positionals.length > 0 ? positionals : known) {
       checkLock(project, project.production));
     test('a job finishes after SIGTERM', () => checkSigterm(project));
     if (name === 'next') testNext(project);
-    if (name === 'next' && !values.quick) testStandalone(project);
+    if (name === 'next') testStandalone(project);
     if (name === 'nest') testNest(project);
     if (name === 'express') testWatchers(project);
   });

@@ -37,5 +37,3 @@ export const KINDS = {
   'ECS, several': { ...ECS, variables: REPLICAS, size: 3, deploy: 'overlap' },
   'Cloud Run': { ...CLOUD_RUN, variables: CLIENTS, size: 2, deploy: 'overlap' },
 };
-
-export const QUICK = ['Compose, replicas', 'Kamal, one', 'Fly.io, two', 'Heroku, one', 'ECS, one'];

@@ -2,8 +2,8 @@
  * `npm run test:hosts`: deploys the README's program in imitated containers, as each kind of host
  * does by default. It needs Linux and root, and installs iproute2 if that is missing.
  *
- * `-- --quick` runs five kinds. `-- WORD...` runs those with one of these words in their name, and
- * `-- --verbose` prints their logs.
+ * `-- WORD...` runs the kinds with one of these words in their name, and `-- --verbose` prints
+ * their logs.
  */
 import assert from 'node:assert/strict';
 import { execSync, spawn } from 'node:child_process';
@@ -13,8 +13,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, test } from 'node:test';
+import { thirdOf } from '../../dist/test/support/thirds.js';
 import { CHECKS } from './checks.mjs';
-import { KINDS, QUICK } from './kinds.mjs';
+import { KINDS } from './kinds.mjs';
 
 /** Deploys mostly wait, so several can share two cores. */
 const CONCURRENCY = 5;
@@ -25,7 +26,7 @@ const INIT = ['sh', '-c', '"$@" 2>&1; exit $?', 'sh'];
 
 const args = process.argv.slice(2);
 const words = args.filter((one) => !one.startsWith('--'));
-const names = [...(args.includes('--quick') ? QUICK : Object.keys(KINDS)), ...Object.keys(CHECKS)];
+const names = thirdOf(Object.keys({ ...KINDS, ...CHECKS }));
 const chosen = names.filter(
   (name) => words.length === 0 || words.some((one) => name.includes(one)),
 );

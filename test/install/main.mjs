@@ -5,9 +5,6 @@
  * against the types of the package. Compilers, bundlers and test runners follow: see
  * `projects.mjs`. Bun and Deno are in `runtimes.mjs`. It takes two to four minutes, and the npm
  * registry.
- *
- * `--quick` is the short form for CI. It builds the package only once, from git, and leaves out
- * Rollup, webpack, the test runners, Bun and Deno.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -149,8 +146,8 @@ async function checkNewerDriver(tarball) {
 }
 
 /** Packs the package in this folder, and returns the path of the tarball. */
-async function pack(folder, ...options) {
-  await run(folder, 'npm', 'pack', '--pack-destination', directory, ...options);
+async function pack(folder) {
+  await run(folder, 'npm', 'pack', '--pack-destination', directory);
   const name = readdirSync(directory).find((file) => file.endsWith('.tgz'));
   return join(directory, name);
 }
@@ -165,11 +162,6 @@ async function main() {
     if (!fetched.has(file)) throw new Error(`the package lacks ${file}`);
   }
   await checkBundle(join(directory, 'git'));
-  if (process.argv.includes('--quick')) {
-    const tarball = await pack(join(directory, 'git/node_modules/holdfast'), '--ignore-scripts');
-    await checkNewerDriver(tarball);
-    return checkProjects(run, directory, tarball, true);
-  }
 
   const clone = join(directory, 'clone');
   await run(directory, 'git', 'clone', '--quiet', repository, clone);
@@ -177,7 +169,7 @@ async function main() {
   const tarball = await pack(clone);
   const packed = await checkInstall('tarball', tarball);
   await checkNewerDriver(tarball);
-  await checkProjects(run, directory, tarball, false);
+  await checkProjects(run, directory, tarball);
   await checkRuntimes(run, directory, tarball);
   const paths = new Set([...packed.keys(), ...fetched.keys()]);
   const different = [...paths].filter((path) => packed.get(path) !== fetched.get(path));

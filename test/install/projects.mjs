@@ -18,19 +18,18 @@ const SETTINGS = {
 };
 const TOOLS = ['typescript@5.9', '@types/node@20', 'tsx', 'esbuild'];
 const BUNDLERS = ['rollup@4', '@rollup/plugin-node-resolve', 'webpack@5', 'webpack-cli'];
-const SLOW_TOOLS = ['jest@30', 'vitest', ...BUNDLERS];
+const TEST_RUNNERS = ['jest@30', 'vitest'];
 
 /**
  * @param run runs a command in a folder and returns what it prints
  * @param tarball the packed package
- * @param isQuick whether to leave out `SLOW_TOOLS`
  */
-export async function checkProjects(run, directory, tarball, isQuick) {
+export async function checkProjects(run, directory, tarball) {
   const project = join(directory, 'projects');
   mkdirSync(project);
   cpSync(FILES, project, { recursive: true });
   writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-  const packages = [...TOOLS, ...JOB_PACKAGES, ...(isQuick ? [] : SLOW_TOOLS)];
+  const packages = [...TOOLS, ...JOB_PACKAGES, ...TEST_RUNNERS, ...BUNDLERS];
   await run(project, 'npm', 'install', tarball, ...packages);
 
   const prints = async (what, ...command) => {
@@ -55,10 +54,8 @@ export async function checkProjects(run, directory, tarball, isQuick) {
     await prints(`esbuild, format ${format}`, 'node', bundle);
   }
   await checkThread(run, prints, project, join(directory, 'bundles'));
-  if (!isQuick) {
-    await checkSingleFiles(run, prints, project, directory);
-    await checkTestRunners(run, project);
-  }
+  await checkSingleFiles(run, prints, project, directory);
+  await checkTestRunners(run, project);
   await checkJobs(run, project);
 }
 

@@ -7,12 +7,11 @@ import { settingOf, type Plan } from '../../jepsen-lite/exploration/budget.ts';
 import { explore } from '../../jepsen-lite/exploration/explorer.ts';
 import type { Mutant } from '../../jepsen-lite/mutants/mutant.ts';
 import { mutants } from '../../jepsen-lite/mutants/index.ts';
-import { FULL_ONLY, IS_QUICK } from '../support/forms.ts';
+import { inThird, thirdOf } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const COMPARE = fileURLToPath(new URL('support/compare-texts.js', import.meta.url));
 const LIMITS = { ms: 3_600_000, bytes: 2 ** 30 };
-const skip = process.env['HOLDFAST_LONG'] === undefined || process.env['TEST_QUICK'] === '1';
 
 /** What a budget reaches changes only with the core, or with what counts as a step. */
 const SIZES: readonly (readonly [Plan, number])[] = [
@@ -38,7 +37,7 @@ test('[EXPLORE-1] small budgets have a fixed number of states, and the core pass
   await checkSizes(SIZES);
 });
 
-test('[EXPLORE-1] larger budgets, too', { skip }, async () => {
+test('[EXPLORE-1] larger budgets, too', inThird(3), async () => {
   await checkSizes(LARGE_SIZES);
 });
 
@@ -54,7 +53,7 @@ test('[EXPLORE-1] states that count as equal lead to the same situations', () =>
   compareTexts({ isEmpty: true, timeouts: 1, commands: 1 });
 });
 
-test('[EXPLORE-1] this holds for everything that may happen', { skip }, () => {
+test('[EXPLORE-1] this holds for everything that may happen', inThird(1), () => {
   compareTexts({ timeouts: 1, commands: 1 });
   compareTexts({ isEmpty: true, timeouts: 1, commands: 1, reads: 1, slowWrites: 1 });
   compareTexts({ commands: 1, snapshots: 1, cuts: 1 });
@@ -68,18 +67,18 @@ interface ExploredMutant extends Mutant {
 
 const explored = mutants.filter((one): one is ExploredMutant => one.explored !== undefined);
 /** They need a read, a change of membership, a slow disk and a lease. */
-const QUICK = ['17', '33', '34', '43'].slice(0, IS_QUICK ? 1 : undefined);
+const QUICK = ['17', '33', '34', '43'];
 
-for (const mutant of explored) {
+for (const mutant of thirdOf(explored)) {
   const isLong = !QUICK.includes(mutant.id);
-  test(`[EXPLORE-2] explore finds planted bug ${mutant.id}`, { skip: isLong && skip }, async () => {
+  test(`[EXPLORE-2] explore finds planted bug ${mutant.id}`, async () => {
     const { finding, states } = await explore(settingOf(mutant.explored), LIMITS, { mutant });
     assert.notEqual(finding, undefined);
     assert.ok(isLong || states < 10_000, `${states} states`);
   });
 }
 
-test('[EXPLORE-2] without a bug, the same plans find nothing', { skip }, async () => {
+test('[EXPLORE-2] without a bug, the same plans find nothing', inThird(2), async () => {
   const plans = new Map(explored.map((one) => [JSON.stringify(one.explored), one.explored]));
   for (const [text, plan] of plans) {
     const { finding } = await explore(settingOf(plan), { ...LIMITS, ms: 5_000 });
@@ -87,7 +86,7 @@ test('[EXPLORE-2] without a bug, the same plans find nothing', { skip }, async (
   }
 });
 
-test('[EXPLORE-2] a violation is a list of steps that can be taken again', FULL_ONLY, async () => {
+test('[EXPLORE-2] a violation is a list of steps that can be taken again', inThird(3), async () => {
   const flags = ['--mutant', '17', '--timeouts', '1', '--reads', '1'];
   const { code, stdout } = await runJepsenLite('explore', ...flags);
   assert.equal(code, 1);
@@ -107,7 +106,7 @@ test('[EXPLORE-4] explore finds a cluster that never elects a leader', async () 
   assert.equal(code, 1);
 });
 
-test('[EXPLORE-3] explore says which orders were tried', FULL_ONLY, async () => {
+test('[EXPLORE-3] explore says which orders were tried', inThird(1), async () => {
   const small = ['--timeouts', '1'];
   const all = await runJepsenLite('explore', ...small);
   assert.match(all.stdout, /^passed in all orders: \d+ states, /);

@@ -13,7 +13,7 @@ import { parseMutants } from '../../jepsen-lite/mutants/mutant-file.ts';
 import type { MutantResult } from '../../jepsen-lite/mutants/outcome.ts';
 import { PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
-import { FULL_ONLY } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-mutants-'));
@@ -65,7 +65,7 @@ test('[KIT-7] files of mutants are rejected by the rule they break', () => {
   );
 });
 
-test('[KIT-8] mutants finds a bug, with exit code 0', FULL_ONLY, async () => {
+test('[KIT-8] mutants finds a bug, with exit code 0', inThird(2), async () => {
   const file = mutantFile('found.json', {
     id: 'early-vote',
     breaks: 'a vote is answered before it is durable',
@@ -86,10 +86,7 @@ test('[KIT-8] mutants finds a bug, with exit code 0', FULL_ONLY, async () => {
   assert.equal(code, 0);
 });
 
-/** The full form of `npm run test:long` runs it. */
-const skip = process.env['HOLDFAST_LONG'] === undefined || process.env['TEST_QUICK'] === '1';
-
-test('[KIT-8] bugs that every run shows are found at once', { skip }, async () => {
+test('[KIT-8] bugs that every run shows are found at once', inThird(3), async () => {
   const options = ['--only', '5,20,29', '--time', '1s', '--no-shrink', '-w', 'json'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   const lines = stdout.trim().split('\n');
@@ -98,7 +95,7 @@ test('[KIT-8] bugs that every run shows are found at once', { skip }, async () =
   assert.equal(code, 0);
 });
 
-test('[KIT-8] mutants lists a change that no run shows, with exit code 1', FULL_ONLY, async () => {
+test('[KIT-8] mutants lists a change that no run shows, with exit code 1', inThird(3), async () => {
   const file = mutantFile('survives.json', {
     id: 'harmless',
     breaks: 'nothing',

@@ -14,7 +14,6 @@ import { FakePage } from './support/fake-page.ts';
 import { directory, FETCH, planFile, START, START_HOLDER } from './support/plan-files.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
-const LONG = { skip: process.env['HOLDFAST_LONG'] !== '1' };
 const TTL_MS = 400;
 const FLAGS = ['--faults', 'pause-holder', '--every', '200ms', '--clients', '2'];
 const WORKLOAD = `async ({ call, pause, stopped }) => {
@@ -76,18 +75,14 @@ describe('pause-holder', { concurrency: 2 }, () => {
     assert.ok(new FakePage(html).takeWritten().includes('Locks'));
   });
 
-  test(
-    '[PLAN-15] a client program that checks its token loses locks and passes',
-    LONG,
-    async () => {
-      const { code, stdout, stderr } = await runHolders('program', true, ...TIME, '-w', 'json');
-      assert.equal(code, 0, stdout + stderr);
-      const { lostLocks, faults } = JSON.parse(stdout) as { lostLocks: number; faults: number };
-      assert.ok(lostLocks > 0 && faults > 0, stdout);
-    },
-  );
+  test('[PLAN-15] a client program that checks its token loses locks and passes', async () => {
+    const { code, stdout, stderr } = await runHolders('program', true, ...TIME, '-w', 'json');
+    assert.equal(code, 0, stdout + stderr);
+    const { lostLocks, faults } = JSON.parse(stdout) as { lostLocks: number; faults: number };
+    assert.ok(lostLocks > 0 && faults > 0, stdout);
+  });
 
-  test('[PLAN-15] the command of a call is paused, too', LONG, async () => {
+  test('[PLAN-15] the command of a call is paused, too', async () => {
     const { code, stdout, stderr } = await runHolders('command', false, '--time', '6s');
     assert.equal(code, 1, stdout + stderr);
     assert.match(stdout, /client-\d lost the lock counter/);

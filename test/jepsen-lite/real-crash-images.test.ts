@@ -12,18 +12,15 @@ import { findRecorder } from '../../jepsen-lite/real/crash-images/recorder.ts';
 import { record } from '../../jepsen-lite/real/crash-images/record.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { RandomSource, randomFor } from '../../jepsen-lite/simulation/random.ts';
+import { thirdOf } from '../support/thirds.ts';
 import { lacks } from '../support/tools.ts';
 import { MAIN, runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const COMPILES = { skip: lacks('a C compiler for Linux') };
 
-/** The first is the one whose journal is written by this project alone. */
 const STORES = ['file', 'sqlite', 'level'] as const;
-const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_QUICK'] !== '1';
-/** The conformance suite cuts the power of all stores, so one is enough for the short form. */
-const stores = isFull ? STORES : STORES.slice(0, 1);
 
-for (const store of stores) {
+for (const store of thirdOf(STORES)) {
   test(
     `[REAL-4] ${store}: what was acknowledged is in every image of its disk`,
     COMPILES,

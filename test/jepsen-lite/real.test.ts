@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { IS_QUICK } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 interface Printed {
@@ -42,10 +42,7 @@ test('[REAL-2] [NODE-90] promises are kept under kills, pauses and partitions', 
 /** A seed that draws many kinds of faults. */
 const SEED = '52';
 
-/** `npm run test:long` runs it. */
-const skip = process.env['HOLDFAST_LONG'] === undefined || IS_QUICK;
-
-test('[NODE-90] killed processes lose no write, and tokens grow', { skip }, async () => {
+test('[NODE-90] killed processes lose no write, and tokens grow', inThird(1), async () => {
   const flags = ['--store', 'level', '--workload', 'lock', '--faults', 'kill', '--time', '3s'];
   const { code, stdout, stderr } = await runJepsenLite('-w', 'json', 'real', ...flags);
   assert.equal(code, 0, stdout + stderr);

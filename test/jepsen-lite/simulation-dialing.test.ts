@@ -8,10 +8,9 @@ import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
 import { runSimulation, type SimulationResult } from '../../jepsen-lite/simulation/run.ts';
 import type { Situation } from '../../jepsen-lite/simulation/sometimes.ts';
-import { FULL_ONLY } from '../support/forms.ts';
+import { thirdOf } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
-const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_QUICK'] !== '1';
 /** Any seed would do. This one reaches the situations soon. */
 const FIRST_SEED = 11;
 const MAX_SEEDS = 20;
@@ -41,22 +40,18 @@ test('[JEPSEN-780] [JEPSEN-782] nodes and clients outlast slow and dead DNS', as
   assert.equal(again.record.traceHash, record.traceHash);
 });
 
-for (const workload of isFull ? ['holds', 'jobs', 'watch'] : ['holds']) {
-  test(
-    `[JEPSEN-781] [JEPSEN-782] the workload ${workload} passes with detours`,
-    FULL_ONLY,
-    async () => {
-      await reach(
-        { workload, faultsMs: 10_000, extras: ['cutOffNodes'] },
-        workload === 'watch' ? 'detourWatch' : 'detourRenewal',
-        'detourWrite',
-        'detourEnded',
-        'balancerChanged',
-        'cutFromLeaderOutlasted',
-        'isolationOutlasted',
-      );
-    },
-  );
+for (const workload of thirdOf(['holds', 'jobs', 'watch'])) {
+  test(`[JEPSEN-781] [JEPSEN-782] the workload ${workload} passes with detours`, async () => {
+    await reach(
+      { workload, faultsMs: 10_000, extras: ['cutOffNodes'] },
+      workload === 'watch' ? 'detourWatch' : 'detourRenewal',
+      'detourWrite',
+      'detourEnded',
+      'balancerChanged',
+      'cutFromLeaderOutlasted',
+      'isolationOutlasted',
+    );
+  });
 }
 
 test('[JEPSEN-780] [JEPSEN-781] a named workload has these extras only on request', () => {
@@ -66,9 +61,9 @@ test('[JEPSEN-780] [JEPSEN-781] a named workload has these extras only on reques
   }
 });
 
-const ids = isFull ? dialingMutants.map(({ id }) => id) : ['lookup-dropped', 'redial-none'];
+const ids = thirdOf(dialingMutants).map(({ id }) => id);
 
-test(`[JEPSEN-782] it finds the planted bugs ${ids.join(', ')}`, FULL_ONLY, async () => {
+test(`[JEPSEN-782] it finds the planted bugs ${ids.join(', ')}`, async () => {
   const options = ['--only', ids.join(), '--time', '1s', '--no-shrink', '-w', 'json'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   const results = stdout.trim().split('\n').slice(0, -1);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { HOLD_SITUATIONS } from '../../jepsen-lite/checkers/callers/situations.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
-import { IS_QUICK } from '../support/forms.ts';
+import { inThird } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const MAX_SEEDS = 40;
@@ -23,8 +23,6 @@ test('[JEPSEN-470] the workload holds passes, and reaches all of its situations'
   assert.deepEqual(missing, []);
 });
 
-/** `npm run test:long` runs it. */
-const skip = process.env['HOLDFAST_LONG'] === undefined || IS_QUICK;
 const BUGS = [
   'hold-nested',
   'hold-unfenced',
@@ -34,7 +32,7 @@ const BUGS = [
   'write-order',
 ];
 
-test(`[JEPSEN-470] it finds the planted bugs ${BUGS.join(', ')}`, { skip }, async () => {
+test(`[JEPSEN-470] it finds the planted bugs ${BUGS.join(', ')}`, inThird(2), async () => {
   const options = ['--only', BUGS.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
   // With some seeds, a failed call reveals `hold-nested` before the checker of holds has run.
   const { code, stdout, stderr } = await runJepsenLite('mutants', '--first-seed', '2', ...options);

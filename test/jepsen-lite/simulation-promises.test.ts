@@ -8,7 +8,7 @@ import { ttlMutants } from '../../jepsen-lite/mutants/ttl-mutants.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { reservedTurnOf } from '../../jepsen-lite/simulation/workload-mix.ts';
-import { FULL_ONLY } from '../support/forms.ts';
+import { thirdOf } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const isFull = process.env['HOLDFAST_LONG'] !== undefined && process.env['TEST_QUICK'] !== '1';
@@ -44,10 +44,10 @@ test('[JEPSEN-490] any 20 seeds in a row reach locks, sessions and unknown outco
   }
 });
 
-const planted = [...pathMutants, ...ttlMutants].filter((bug) => isFull || !bug.workload);
+const planted = thirdOf([...pathMutants, ...ttlMutants]);
 const ids = planted.map(({ id }) => id);
 
-test(`[JEPSEN-491] it finds the planted bugs ${ids.join(', ')}`, FULL_ONLY, async () => {
+test(`[JEPSEN-491] it finds the planted bugs ${ids.join(', ')}`, async () => {
   const options = ['--only', ids.join(), '--time', '3s', '--no-shrink', '-w', 'json'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   const results = stdout.trim().split('\n').slice(0, -1);

@@ -12,6 +12,7 @@ import { queueMutants } from '../../jepsen-lite/mutants/queue-mutants.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
+import { inThird } from '../support/thirds.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const MAX_SEEDS = 40;
@@ -66,9 +67,8 @@ test('[JEPSEN-480] it checks progress while one of three voters stays away', asy
 });
 
 /** `npm run test:long` runs them. */
-const skip = process.env['HOLDFAST_LONG'] === undefined;
 
-test('[JEPSEN-480] it reaches all of its situations', { skip }, async () => {
+test('[JEPSEN-480] it reaches all of its situations', inThird(3), async () => {
   let missing = Object.keys(JOB_SITUATIONS);
   for (let seed = 1; seed <= MAX_SEEDS && missing.length > 0; seed++) {
     const { sometimes } = await passing(
@@ -82,7 +82,7 @@ test('[JEPSEN-480] it reaches all of its situations', { skip }, async () => {
   assert.deepEqual(missing, []);
 });
 
-test('[JEPSEN-480] it finds the planted bugs of jobs', { skip }, async () => {
+test('[JEPSEN-480] it finds the planted bugs of jobs', inThird(1), async () => {
   const ids = queueMutants.map(({ id }) => id);
   const options = ['--only', ids.join(), '--time', '15s', '--no-shrink', '-w', 'json'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);

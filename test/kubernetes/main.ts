@@ -6,7 +6,6 @@
  * - `--steps a,b`: only these
  * - `--scenarios a,b`: only these of the step `embedded`
  * - `--logs FOLDER`: an existing folder that receives the log of each scenario
- * - `--quick`: the short form for CI, without `FULL_ONLY_STEPS`, and with three scenarios
  * - `--programs FOLDER`: the programs of Kubernetes and etcd 3.4, instead of those from conda-forge
  */
 import assert from 'node:assert/strict';
@@ -16,6 +15,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { etcdIn, newestEtcd } from '../../bench/peers/newest-etcd.ts';
 import { Guard } from '../../jepsen-lite/real/guard.ts';
+import { runsThird, thirdOf } from '../support/thirds.ts';
 import { runScenarios } from './embedded/run.ts';
 import { SCENARIOS } from './embedded/scenarios.ts';
 import { kill, roll } from './faults.ts';
@@ -38,8 +38,6 @@ const STEPS: Record<string, Step> = {
   secrets,
   embedded: (lab) => runScenarios(lab, scenarios, values.logs),
 };
-const FULL_ONLY_STEPS = new Set(['snapshot', 'roll', 'secrets']);
-const QUICK_SCENARIOS = ['killed-pods', 'first-rollout', 'failing-successor'];
 const BAD_LINE = /.*(Cache consistency check failed|Observed a panic).*/;
 const SHOWN_LINES = 25;
 
@@ -70,19 +68,20 @@ async function runSteps(lab: Lab, names: readonly string[]): Promise<void> {
   }
 }
 
-function chosen(flag: 'steps' | 'scenarios', all: string[], quick: string[]): string[] {
-  const given = values[flag]?.split(',') ?? (values.quick ? quick : all);
+function chosen(flag: 'steps' | 'scenarios', all: string[], usual: string[]): string[] {
+  const given = values[flag]?.split(',') ?? usual;
   if (given.every((name) => all.includes(name))) return given;
   throw new Error(`--${flag}: choose from ${all.join(', ')}`);
 }
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({
-  options: { steps: text, scenarios: text, logs: text, programs: text, quick: { type: 'boolean' } },
+  options: { steps: text, scenarios: text, logs: text, programs: text },
 });
-const quickSteps = Object.keys(STEPS).filter((name) => !FULL_ONLY_STEPS.has(name));
-const names = chosen('steps', Object.keys(STEPS), quickSteps);
-const scenarios = chosen('scenarios', Object.keys(SCENARIOS), QUICK_SCENARIOS);
+// The steps before `embedded` build on each other, so one third has them all.
+const usualSteps = runsThird(2) ? Object.keys(STEPS) : ['embedded'];
+const names = chosen('steps', Object.keys(STEPS), usualSteps);
+const scenarios = chosen('scenarios', Object.keys(SCENARIOS), thirdOf(Object.keys(SCENARIOS)));
 const folder = resolve(values.programs ?? install());
 const etcds = { oldest: etcdIn(folder), newest: newestEtcd() };
 // Nothing is installed from here on, and reading these certificates slows the start of each node.

@@ -1,5 +1,6 @@
 /** The code that is mutated, in three groups, and the tests that may kill its mutants. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { storedTimes } from '../runner/times.mjs';
 
 /** A path that ends with a slash is a folder. A sample has equally many mutants of each group. */
 export const GROUPS = {
@@ -53,12 +54,15 @@ export function filesOf(group) {
   );
 }
 
-/** Returns the test files of `npm test` for a mutated file, in lists that are tried in turn. */
+/** Slower test files would make each surviving mutant take minutes. */
+const MAX_TEST_S = 15;
+
+/** Returns the test files for a mutated file, in lists that are tried in turn. */
 export function testsFor(file) {
-  const runner = readFileSync('test/run.mjs', 'utf8');
+  const times = storedTimes();
   const paths = readdirSync('test', { recursive: true, encoding: 'utf8' })
     .map((name) => `test/${name}`)
-    .filter((path) => path.endsWith('.test.ts') && !runner.includes(`'${path}'`));
+    .filter((path) => path.endsWith('.test.ts') && (times[path] ?? 0) <= MAX_TEST_S);
   return TESTS[file.split('/')[1]].map((start) =>
     built(paths.filter((path) => path.startsWith(`test/${start}`))),
   );

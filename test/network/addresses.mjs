@@ -76,9 +76,6 @@ export const ADDRESSES = {
   'the shipped files on IPv6 alone': shippedFiles([6]),
   'the shipped files without IPv6': shippedFiles([4]),
   "the manual's replicas on IPv6 alone": listedReplicas([6]),
-};
-
-export const MORE_ADDRESSES = {
   'names with both families, of which IPv4 is dropped first': droppedFamily(4),
   "Debian's hosts file, with replicas": onDebian((nodes) => {
     return startReplicas(nodes, { discover: nodes.map(byName) });

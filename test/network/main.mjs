@@ -3,8 +3,8 @@
  * load balancers, dropped packets and delay. It needs Linux and root, and installs the Debian
  * packages that it lacks.
  *
- * `-- --quick` has shorter faults and fewer variants. `-- WORD...` runs only the scenarios with one
- * of these words in their name.
+ * `-- --quick` has shorter faults. `-- WORD...` runs only the scenarios with one of these words in
+ * their name.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -12,10 +12,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { ADDRESSES, MORE_ADDRESSES } from './addresses.mjs';
+import { thirdOf } from '../../dist/test/support/thirds.js';
+import { ADDRESSES } from './addresses.mjs';
 import { Network } from './hosts.mjs';
 import { NAMES } from './names.mjs';
-import { MORE_PARTITIONS, PARTITIONS } from './partitions.mjs';
+import { PARTITIONS } from './partitions.mjs';
 import { REGIONS } from './regions.mjs';
 import { IS_QUICK } from './steps.mjs';
 
@@ -41,10 +42,9 @@ function install() {
 }
 
 const words = process.argv.slice(2).filter((one) => !one.startsWith('--'));
-const variants = IS_QUICK ? {} : { ...MORE_PARTITIONS, ...MORE_ADDRESSES };
 // The regions come last, so that they can time their calls once the other scenarios have ended.
-const all = Object.entries({ ...NAMES, ...PARTITIONS, ...ADDRESSES, ...variants, ...REGIONS });
-const chosen = all.filter(
+const all = Object.entries({ ...NAMES, ...PARTITIONS, ...ADDRESSES, ...REGIONS });
+const chosen = thirdOf(all).filter(
   ([name]) => words.length === 0 || words.some((one) => name.includes(one)),
 );
 assert.ok(chosen.length > 0, 'no scenario has such a name');

@@ -34,9 +34,6 @@ export const PARTITIONS = {
   'a leader that vanishes without a reset': dropping(([a]) => vanished(a)),
   'a fixed peer that is cut off from only the leader': dropping(([a, , c]) => between(c, [a])),
   'one-way loss towards the leader': dropping(([a, b, c]) => [oneWay(b, a), oneWay(c, a)]),
-};
-
-export const MORE_PARTITIONS = {
   'one-way loss from the leader': dropping(([a, b, c]) => [oneWay(a, b), oneWay(a, c)]),
   'one-way loss from the leader to its client': dropping(([a], app) => oneWay(a, app)),
 };

@@ -16,8 +16,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { statusOf } from 'holdfast/client';
 import { connect, FileLogStore, restoreBackup, saveBackup } from 'holdfast';
 import type { HoldfastClient } from 'holdfast';
-import { FULL_ONLY } from '../support/forms.ts';
 import { freePorts } from '../support/ports.ts';
+import { inThird } from '../support/thirds.ts';
 import type { LedgerOptions } from './ledger-node.ts';
 import { compoundDebts, ledgerOf, type Edition } from './ledger.ts';
 
@@ -265,6 +265,6 @@ async function liveThroughYears(hasReplicas: boolean): Promise<void> {
 }
 
 void describe('the years of a state machine', { concurrency: true }, () => {
-  test('[SM-893] with fixed peers', FULL_ONLY, () => liveThroughYears(false));
+  test('[SM-893] with fixed peers', inThird(1), () => liveThroughYears(false));
   test('[SM-893] with replicas', () => liveThroughYears(true));
 });

@@ -7,8 +7,8 @@
  * Then it runs the manual's programs through `scenarios.mjs`, for which it installs pm2 from npm.
  * `-- --listings [WORD]` runs only the scenarios, or those with that word in their name.
  *
- * `-- --quick` is the short form for CI. It makes one deploy less, scales to 6 replicas in place of
- * 12, and leaves out the two slowest scenarios.
+ * `-- --quick` is the short form for CI. It makes one deploy less, and scales to 6 replicas in
+ * place of 12.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -146,7 +146,7 @@ try {
   process.exit(1);
 }
 dns.close();
-const choice = { isLong: IS_LONG, isQuick: IS_QUICK, word: WORD };
+const choice = { isLong: IS_LONG, word: WORD };
 if (!(await runScenarios({ ...choice, pm2, logs: directory }))) process.exit(1);
 await pm2.catch(() => undefined);
 rmSync(directory, { recursive: true });

@@ -109,13 +109,11 @@ async function rollOutFirst(scenario) {
   return check();
 }
 
-export const SLOWEST_MISHAP = 'mishap: a crash beside a hand-over';
-
 export const MISHAPS = {
   'mishap: a crashing release is rolled back': rollBackCrashingRelease,
   'mishap: the successor of a single replica fails': failSuccessor,
   'mishap: two of three crash': crashTwoOfThree,
-  [SLOWEST_MISHAP]: crashBesideHandOver,
+  'mishap: a crash beside a hand-over': crashBesideHandOver,
   'mishap: a crash beside a reboot': rebootBesideCrash,
   'mishap: a deploy changes the name': changeClusterName,
   'mishap: the first rollout lists processes without a replica': rollOutFirst,

@@ -7,10 +7,11 @@ import { storeKindsIn } from '../../dist/src/log-store/data-directory.js';
 import { inPackage } from '../../dist/test/docs/compile.js';
 import { Project } from '../../dist/test/service/one-machine/project.js';
 import { freeAddresses } from '../../dist/test/support/ports.js';
+import { thirdOf } from '../../dist/test/support/thirds.js';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
-import { MISHAPS, SLOWEST_MISHAP } from './mishaps.mjs';
+import { MISHAPS } from './mishaps.mjs';
 import { pm2For } from './pm2.mjs';
 import { untilVoters } from './pods.mjs';
 
@@ -171,12 +172,10 @@ const LANE_DELAY_MS = 4_000;
  * `word` selects them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
  * the log of each that fails.
  */
-export async function runScenarios({ isLong, isQuick, word, pm2, logs }) {
+export async function runScenarios({ isLong, word, pm2, logs }) {
   const scenarios = {
     'jobs: one ends its process': (one) => poisonJob(one, { isShared: false }),
-    ...(!isQuick && {
-      'jobs: one ends its process beside another': (one) => poisonJob(one, { isShared: true }),
-    }),
+    'jobs: one ends its process beside another': (one) => poisonJob(one, { isShared: true }),
     'jobs through deploys and a rollback': (one) => deployJobs(one, isLong),
     'jobs: a replica is killed during a run': killDuringJob,
     'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
@@ -187,8 +186,7 @@ export async function runScenarios({ isLong, isQuick, word, pm2, logs }) {
     'pm2 reloads instances that share a store': (one) => reloadSharedStore(one, isLong, pm2),
     ...MISHAPS,
   };
-  const isChosen = ([name]) => name.includes(word) && !(isQuick && name === SLOWEST_MISHAP);
-  const chosen = Object.entries(scenarios).filter(isChosen);
+  const chosen = thirdOf(Object.entries(scenarios)).filter(([name]) => name.includes(word));
   assert.ok(chosen.length > 0, `no scenario has '${word}' in its name`);
   const waiting = chosen.entries();
   const results = [];

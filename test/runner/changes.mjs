@@ -1,4 +1,4 @@
-/** Finds the test files that a change may affect, for `--changed`. */
+/** Finds the test files that a change may affect, for `--changed` and `--check`. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -1,12 +1,13 @@
-/** Runs `.ci/run` with stand-ins for npm and for Debian's tools. */
+/** Runs `.ci/run` with stand-ins for npm, git and Debian's tools. */
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
+import { execSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
+import { THIRDS } from '../support/thirds.ts';
 import { until } from '../support/until.ts';
 import { hasEnded } from './processes.ts';
 
@@ -14,6 +15,7 @@ import { hasEnded } from './processes.ts';
 const NPM = `#!/bin/sh
 name=\${2:-$1}
 echo "$name" >>"$STAND_IN/calls"
+echo "$name has the third '$TEST_THIRD'"
 echo "output of $name"
 case " $FAILS " in *" $name "*) echo "FAILED: a check"; exit 1 ;; esac
 case " $HANGS " in *" $name "*)
@@ -49,13 +51,14 @@ async function run(
 ): Promise<Run> {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-ci-'));
   writeFileSync(join(directory, 'npm'), NPM, { mode: 0o755 });
-  for (const [name, code] of Object.entries(DEBIAN)) {
+  for (const [name, code] of Object.entries({ ...DEBIAN, git: 'echo "$COMMITS"' })) {
     writeFileSync(join(directory, name), `#!/bin/sh\n${code}\n`, { mode: 0o755 });
   }
   const env = {
     PATH: `${directory}${delimiter}${process.env['PATH']}`,
     STAND_IN: directory,
     CI_GRACE_S: '1',
+    TEST_THIRD: '1',
     ...variables,
   };
   const script = spawn('.ci/run', parts, { env });
@@ -76,8 +79,47 @@ test('CI_FULL=1 runs the full form of each suite', { skip }, async () => {
   const [short, full] = await Promise.all([run([]), run([], { CI_FULL: '1' })]);
   assert.match(short.output, /^passed .* npm run test:long -- --real --quick$/m);
   assert.doesNotMatch(full.output, /--quick|test\/log-store/);
-  assert.deepEqual(full.calls.toSorted(), short.calls.toSorted());
+  assert.match(full.output, /^test:hosts has the third ''$/m);
 });
+
+test('the three thirds run every suite, and each runs all test files', { skip }, async () => {
+  const full = await run([], { CI_FULL: '1' });
+  const thirds = await Promise.all(THIRDS.map((third) => run([], { TEST_THIRD: `${third}` })));
+  assert.deepEqual(new Set(thirds.flatMap(({ calls }) => calls)), new Set(full.calls));
+  // A suite that divides its own scenarios would lose some if it skipped a third.
+  const dividing = execSync('grep --recursive --files-with-matches support/thirds test', {
+    encoding: 'utf8',
+  })
+    .split('\n')
+    .filter((path) => !path.endsWith('.test.ts'))
+    .map((path) => `test:${path.split('/')[1]}`)
+    .filter((name) => full.calls.includes(name));
+  assert.ok(dividing.includes('test:hosts'));
+  const always = ['test', 'test:long', 'test:simulated', 'test:extremes', 'test:compat'];
+  for (const { calls } of thirds) {
+    assert.ok(calls.length < full.calls.length);
+    for (const name of [...always, 'test:upgrade', ...dividing])
+      assert.ok(calls.includes(name), name);
+  }
+});
+
+test(
+  'the number of commits chooses the third, and the last line repeats it',
+  { skip },
+  async () => {
+    for (const [COMMITS, third] of [
+      ['300', 1],
+      ['301', 2],
+      ['302', 3],
+    ] as const) {
+      const { output } = await run(['etcd'], { TEST_THIRD: '', COMMITS });
+      assert.ok(output.includes(`test:etcd has the third '${third}'`), output);
+      assert.ok(output.endsWith(`: TEST_THIRD=${third} .ci/run etcd\n`), output);
+    }
+    const wrong = await run([], { TEST_THIRD: '0' });
+    assert.deepEqual([wrong.code, wrong.calls], [2, []]);
+  },
+);
 
 describe('.ci/run', { concurrency: true, skip }, () => {
   test("the workflow's jobs run each suite of the whole script once", async () => {
@@ -110,10 +152,10 @@ describe('.ci/run', { concurrency: true, skip }, () => {
     assert.equal(code, 1);
     assert.match(
       output,
-      /test:deploy\.log <==\noutput of test:deploy\n[^]*FAILED .* test:deploy -- --quick\n/,
+      /test:deploy\.log <==\n.*\noutput of test:deploy\n[^]*FAILED .* test:deploy -- --quick\n/,
     );
     assert.match(output, /^test:deploy\.log:FAILED: a check$/m);
-    assert.ok(calls.includes('test:long') && calls.includes('test:browser'));
+    assert.ok(calls.includes('test:long') && calls.includes('test:windows'));
   });
 
   test('a failed installation or an unknown part runs no suite', async () => {
@@ -127,7 +169,7 @@ describe('.ci/run', { concurrency: true, skip }, () => {
     const { code, output } = await run([], { HANGS: 'test:replicas', CI_MINUTE_S: '1' });
     assert.equal(code, 1);
     const summary = output.slice(output.indexOf('==>'));
-    assert.match(summary, /test:replicas\.log <==\noutput of test:replicas\n/);
+    assert.match(summary, /test:replicas\.log <==\n.*\noutput of test:replicas\n/);
     assert.match(
       summary,
       /TIMEOUT +\d+ s {2}npm run test:replicas -- --quick: exceeded its limit of 10 s\n/,

@@ -78,3 +78,31 @@ test('--changed runs the files that import a changed module, or start programs',
   const { output } = await run(files, { args: ['--changed'], prepare: commitAndChange });
   assert.deepEqual(output.match(/(?<=✔ test\/raft\/)\w+/g), ['imports', 'spawns']);
 });
+
+test('the stored times decide which command runs a file', async () => {
+  const files = { 'raft/quick': PASSES, 'raft/slow': PASSES, 'raft/new': PASSES, tidy: PASSES };
+  const times = {
+    'test/raft/quick.test.ts': 3,
+    'test/raft/slow.test.ts': 3.1,
+    'test/tidy.test.ts': 9,
+  };
+  const listed = async (...args: string[]) => namesIn(await run(files, { times, args }));
+  assert.deepEqual(await listed('--list'), ['new', 'quick', 'tidy']);
+  assert.deepEqual(await listed('--list', '--long'), ['slow']);
+});
+
+test('--check runs edited files, and the affected ones of up to 1 s', async () => {
+  const seconds = Object.entries({ imports: 1, spawns: 1.1, other: 1, edited: 60 });
+  const files = Object.fromEntries(seconds.map(([name]) => [`raft/${name}`, PASSES]));
+  const times = Object.fromEntries(seconds.map(([name, s]) => [`test/raft/${name}.test.ts`, s]));
+  const prepare = (root: string): void => {
+    commitAndChange(root);
+    writeFileSync(join(root, 'test/raft/edited.test.ts'), '// edited');
+  };
+  const result = await run(files, { times, args: ['--check', '--list'], prepare });
+  assert.deepEqual(namesIn(result), ['edited', 'imports']);
+});
+
+function namesIn({ output }: { readonly output: string }): string[] | undefined {
+  return output.match(/\w+(?=\.test\.ts)/g)?.toSorted();
+}

@@ -53,7 +53,7 @@ export async function run(
     write(`test/${name}.test.ts`, '');
     write(`dist/test/${name}.test.js`, PRELUDE + code);
   }
-  const usual = Object.keys(files).map((name) => [`test/${name}.test.ts`, 4]);
+  const usual = Object.keys(files).map((name) => [`test/${name}.test.ts`, 3]);
   write('test/times.json', JSON.stringify(times ?? Object.fromEntries(usual)));
   prepare?.(root);
   const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;

@@ -8,7 +8,8 @@ import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { storeKindsIn } from '../../src/log-store/data-directory.ts';
 import { FileLogStore } from '../../src/log-store/index.ts';
-import { Directory, IS_FULL, TOUR } from './stores/directory.ts';
+import { thirdOf } from '../support/thirds.ts';
+import { Directory, TOUR } from './stores/directory.ts';
 
 const MOVER = resolve('test/service/stores/mover.mjs');
 const RUN = { encoding: 'utf8', timeout: 120_000 } as const;
@@ -18,7 +19,7 @@ function assertClean(data: string): void {
   assert.doesNotMatch(readdirSync(data).join(), /(changing|former|unused)-store/);
 }
 
-for (const [at, to] of TOUR.slice(0, IS_FULL ? 6 : 2).entries()) {
+for (const [at, to] of thirdOf([...TOUR.slice(0, 6).entries()])) {
   const from = TOUR.at(at - 1)!;
 
   test(`[SWAP-3] a move from ${from} to ${to} is killed at each step`, async (t) => {

@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { thirdOf } from '../../support/thirds.ts';
 import { EXCEPTIONS, NOT_MEANT } from './etcd-tests/exceptions.ts';
 import { runTests, type OnOutcome } from './etcd-tests/test-run.ts';
 import { buildTests } from './etcd-tests/build.ts';
@@ -19,21 +20,18 @@ const SHOWN_CHARACTERS = 1_000;
 const PARTS = cpus().length + 1;
 /**
  * This test hashes 100 passwords within its own limit of 60 s, which takes 40 s on a slow machine.
- * So it runs alone, and not with `--quick`.
+ * So it runs alone.
  */
 const BUSY = 'TestCtlV3AuthCertCNWithWithConcurrentOperation';
-/** Many tests are repeated with other settings of TLS. `--quick` repeats only these. */
-const REPEATED_WHEN_QUICK = ['TestCtlV3Put', 'TestCtlV3Watch', 'TestCtlV3MemberRemove'];
-const TLS_VARIANT = /(No|Client|ClientAuto|Peer)TLS$/;
 
 export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check: runSuite };
 
 async function runSuite(context: SuiteContext): Promise<void> {
-  const { directory, guard, report, only, isQuick } = context;
+  const { directory, guard, report, only } = context;
   const program = await buildTests(directory, programsIn(directory));
   const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
   const all = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
-  const names = isQuick ? sampleOf(all) : all;
+  const names = thirdOf(all);
   let [passed, excepted] = [0, 0];
   const onOutcome: OnOutcome = (name, isGood, output) => {
     const reason = EXCEPTIONS[name];
@@ -49,7 +47,7 @@ async function runSuite(context: SuiteContext): Promise<void> {
     names.filter((name, n) => n % PARTS === i && name !== BUSY),
   );
   await Promise.all(shares.map((share) => runTests(program, share, guard, onOutcome)));
-  if (names.includes(BUSY) && !isQuick) await runTests(program, [BUSY], guard, onOutcome);
+  if (names.includes(BUSY)) await runTests(program, [BUSY], guard, onOutcome);
   report(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
 }
 
@@ -65,16 +63,6 @@ function programsIn(directory: string): string {
   );
   chmodSync(etcd, 0o755);
   return programs;
-}
-
-/** Neighbours in the list test the same command, so every second test reaches most commands. */
-function sampleOf(all: readonly string[]): string[] {
-  return all.filter((name) => !isSpareVariant(name, all)).filter((_, at) => at % 2 === 0);
-}
-
-function isSpareVariant(name: string, all: readonly string[]): boolean {
-  const plain = name.replace(TLS_VARIANT, '');
-  return plain !== name && all.includes(plain) && !REPEATED_WHEN_QUICK.includes(plain);
 }
 
 function isNotMeant(name: string): boolean {

@@ -5,8 +5,7 @@
  * - `--judges a,b`: only these suites
  * - `--calls N`, `--seed N`: the number and seed of the random calls that a real etcd gets, too
  * - `--only REGEXP`: some of etcd's own tests
- * - `--quick`: the short form for CI, with 4,000 random calls and smaller mirrors, and without
- *   Patroni. It runs every second of etcd's tests, and few repetitions with other settings of TLS
+ * - `--quick`: the short form for CI, with 4,000 random calls and smaller mirrors
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync } from 'node:fs';
@@ -14,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
+import { thirdOf } from '../../support/thirds.ts';
 import { CLIENTV3 } from './clientv3.ts';
 import { ETCD_TESTS } from './etcd-tests.ts';
 import { FAILOVER } from './failover.ts';
@@ -41,7 +41,8 @@ const { values } = parseArgs({
   options: { judges: text, calls: text, seed: text, only: text, quick: { type: 'boolean' } },
 });
 const isQuick = values.quick === true;
-const usual = SUITES.filter((suite) => !(isQuick && suite === PATRONI));
+// Each third has a part of etcd's own tests.
+const usual = [...thirdOf(SUITES.filter((suite) => suite !== ETCD_TESTS)), ETCD_TESTS];
 const names = values.judges?.split(',') ?? usual.map(({ name }) => name);
 const suites = SUITES.filter(({ name }) => names.includes(name));
 if (suites.length < names.length) {

@@ -12,7 +12,6 @@ import { WAYS_IN, type Credential, type WayName } from './ways-in.ts';
 
 const ALL = Object.keys(WAYS_IN) as WayName[];
 /** Failed logins are slowed down. */
-const LONG = { skip: process.env['HOLDFAST_LONG'] !== '1' };
 
 /** The entry points at which the credential is accepted. */
 async function accepting(site: Site, credential: Credential, ways = ALL): Promise<WayName[]> {
@@ -74,7 +73,7 @@ test('[SM-850] at level 3 a token cannot create one that outlasts it', async () 
   await access.createToken('ada', { expires: '59m' });
 });
 
-test('[WHO-850] each failed login is in the audit log, without its secret', LONG, async (t) => {
+test('[WHO-850] each failed login is in the audit log, without its secret', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-audit-'));
   t.after(() => rm(directory, { recursive: true }));
   const audit = join(directory, 'audit.jsonl');
