@@ -1,6 +1,5 @@
 /** Calls that set or keep the TTL of a key. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { branches, codecs, op } from '../../src/client/index.ts';
@@ -178,7 +177,10 @@ test('[API-1006] expire and update need no new level', async () => {
   assert.ok(Math.abs(updated.ttlMs! - 58_000) < 50);
 });
 
-test('[API-1007] no builder of operations drops an argument in silence', async () => {
+test('[API-1007] no builder of operations drops an argument in silence', (t) => {
+  const warnings: string[] = [];
+  t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text));
+  assert.equal(['a', 'b'].map(op.delete).length, 2);
   const valid: Record<keyof typeof op, unknown[]> = {
     put: ['k', 'v', {}],
     increment: ['k', 1, {}],
@@ -193,13 +195,21 @@ test('[API-1007] no builder of operations drops an argument in silence', async (
   };
   for (const [name, args] of Object.entries(valid)) {
     const build = Reflect.get(op, name);
-    build(...args);
-    assert.throws(() => build(...args, { ttl: '1s' }), /takes no further argument/, name);
+    const expected = build(...args).encode(0);
+    assert.equal(warnings.length, 0, name);
+    assert.deepEqual(build(...args, { ttl: '1s' }).encode(0), expected);
+    build(...args, 'again');
+    assert.match(warnings.pop()!, new RegExp(`^op.${name}\\(.* ignores further arguments`));
   }
-  assert.throws(() => op.increment('k', 1, { persist: true } as never), /persist/);
+  for (const [options, used, warning] of [
+    [{ persist: true, ttl: '1s' } as object, { ttl: '1s' }, /no option 'persist'/],
+    [{ ttl: 0 }, {}, /sets no TTL, since ttl is 0/],
+  ] as const) {
+    assert.deepEqual(op.increment('k', 1, options).encode(0), op.increment('k', 1, used).encode(0));
+    assert.match(warnings.pop()!, warning);
+  }
   assert.throws(() => op.increment('k', { ttl: '1s' } as never), /increment\(key, 1, options\)/);
-  assert.equal(['a', 'b'].map(op.delete).length, 2);
-  const warned = once(process, 'warning');
   op.count({ consistency: 'local' });
-  assert.match((await warned)[0].message, /op.count ignores the option consistency/);
+  assert.match(warnings.pop()!, /op.count ignores the option consistency/);
+  assert.deepEqual(warnings, []);
 });

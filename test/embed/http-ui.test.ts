@@ -141,7 +141,7 @@ test('[HTTP-22] a key is changed only as it was read, and keeps its time to live
   assert.equal((await get('keys?at=1')).status, 410);
 });
 
-test('[HTTP-22] a change can increment a key, and set or keep its TTL', async () => {
+test('[HTTP-22] a change can increment a key, and set or keep its TTL', async (t) => {
   const key = 'counted';
   const expiry = async (): Promise<number> => (await client.registry.get(key))!.expiresAt!;
   assert.equal((await ask('PUT', 'key', { key, ttl: '1h' })).status, 404);
@@ -152,8 +152,18 @@ test('[HTTP-22] a change can increment a key, and set or keep its TTL', async ()
   assert.equal(await expiry(), first);
   await ask('PUT', 'key', { key, ttl: '2h' });
   assert.ok((await expiry()) >= first + 3_600_000);
-  assert.match((await ask('PUT', 'key', { key, value: '1', ttlMs: 5 })).text, /not ttlMs/);
-  for (const bad of [{}, { ttl: {} }, { increment: '1' }, { increment: 1, value: '1' }]) {
+  const { mock } = t.mock.method(process, 'emitWarning', () => undefined);
+  assert.equal((await ask('PUT', 'key', { key, value: '1', ttlMs: 5 })).status, undefined);
+  assert.match(String(mock.calls[0]?.arguments[0]), /ignores ttlMs: give ttl/);
+  assert.ok((await expiry()) > first);
+  for (const bad of [
+    {},
+    { ttl: {} },
+    { increment: '1' },
+    { increment: 1, value: '1' },
+    { increment: 1, ttl: 0 },
+    { increment: 1, keepTtl: true },
+  ]) {
     assert.equal((await ask('PUT', 'key', { key, ...bad })).status, 400, JSON.stringify(bad));
   }
 });

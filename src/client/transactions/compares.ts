@@ -90,7 +90,7 @@ export const compare = {
    * lock's name is not text, give `name` as bytes.
    */
   held: (lock: LockHandle): Comparison => {
-    if ('tokens' in Object(lock)) {
+    if ('tokens' in Object(lock) && lock.token === undefined) {
       const remedy = 'for each lock of a list, pass { name, session, token: tokens[i] }';
       throw new HoldfastError('invalid-argument', `compare.held takes one lock: ${remedy}`);
     }

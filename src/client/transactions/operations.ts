@@ -26,7 +26,7 @@ import {
 import { countQuery, limited, listQuery } from '../calls/reads.ts';
 import { ttlOf } from '../values/settings.ts';
 import { readTtl } from '../values/ttl.ts';
-import { rejectSurplusArguments, warnOfCallOptions } from './builder-arguments.ts';
+import { incrementTtl, warnOfCallOptions, warnOfSurplusArguments } from './builder-arguments.ts';
 import { compare } from './compares.ts';
 import type { Duration, Key, Value } from '../api/common.ts';
 import type { CountOptions, IncrementOptions, RegistryRecord } from '../api/keys.ts';
@@ -207,10 +207,7 @@ export const op = {
     key: Key,
     by = 1,
     options: Pick<IncrementOptions, 'ttl'> = {},
-  ): Operation<RegistryRecord> => {
-    knownOptions('op.increment', options);
-    return incrementOperation(key, by, options.ttl);
-  },
+  ): Operation<RegistryRecord> => incrementOperation(key, by, incrementTtl(options)),
   /**
    * Gives a key a new TTL. The result is false if there is no such key. After a put or increment of
    * the key, it sets the TTL of that write. Requires level 7.
@@ -269,7 +266,7 @@ export const op = {
   }),
 };
 
-rejectSurplusArguments(op, {
+warnOfSurplusArguments(op, {
   put: ['key', 'value', 'options'],
   increment: ['key', 'by', 'options'],
   expire: ['key', 'ttl'],

@@ -1,5 +1,7 @@
 /** Reads, writes and deletes one key. */
 import { compare, op, type Key, type Operation, type Registry } from '../../../client/index.ts';
+import { parseTtl } from '../../../client/values/arguments.ts';
+import { warnOnce } from '../../../system/index.ts';
 import type { KeyResponse, KeyWrite, WriteResponse } from '../page/data.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
@@ -33,13 +35,18 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteRe
   // The builders of operations check the types of the other fields.
   const { key: name, value, increment, ttl, keepTtl, modRevision } = Object(body) as KeyWrite;
   const key = bytesOf(name, 'key');
-  if ('ttlMs' in Object(body)) throw new HttpError(400, 'give ttl, such as "60s", not ttlMs');
+  if ('ttlMs' in Object(body)) {
+    warnOnce('HOLDFAST_IGNORED_FIELD', 'PUT /ui/key ignores ttlMs: give ttl, such as "60s"');
+  }
   if (modRevision !== undefined && typeof modRevision !== 'number') {
     throw new HttpError(400, 'modRevision must be a number');
   }
   const terms = { ...(ttl !== undefined && { ttl }), ...(keepTtl !== undefined && { keepTtl }) };
   if (increment !== undefined) {
     if (value !== undefined) throw new HttpError(400, 'give either value or increment');
+    // `op.increment` would only warn of these, and no warning reaches the HTTP client.
+    if (keepTtl !== undefined) throw new HttpError(400, 'an increment takes no keepTtl');
+    if (ttl !== undefined) parseTtl(ttl);
     const add = op.increment(key, increment, terms);
     const { revision, result } = await change(registry, key, add, modRevision);
     return { revision, sum: Number(result.text()) };
