@@ -1,6 +1,5 @@
 /// <reference types="node" preserve="true" />
 /** `SqliteLogStore`: a log store in a SQLite database. Needs the package `better-sqlite3`. */
-import { existsSync } from 'node:fs';
 import Database from 'better-sqlite3';
 import { HoldfastError, optionNames, checkKnownOptions } from '../../src/base/index.ts';
 import { BackedLogStore, BlockBackend, setLocation, storePath } from '../../src/log-store/index.ts';
@@ -35,18 +34,10 @@ export class SqliteLogStore extends BackedLogStore {
     checkKnownOptions('SqliteLogStore', options, NAMES);
     const path = storePath(options.path, 'sqlite');
     const synchronous = checkSynchronous(options.synchronous);
-    checkNotInMemory(path);
     checkDriverVersion(import.meta.url);
     super(new BlockBackend(new SqliteMedium({ Database, path, synchronous })));
     setLocation(this, 'sqlite', path);
   }
-}
-
-/** A store that an earlier release has created under this name stays usable. */
-function checkNotInMemory(path: string): void {
-  if (path !== ':memory:' || existsSync(path)) return;
-  const remedy = "use MemoryLogStore from 'holdfast', or give the path of a file";
-  throw new HoldfastError('invalid-argument', `SqliteLogStore cannot use ':memory:': ${remedy}`);
 }
 
 /** Accepts the pragma's two durable values as SQLite does: in any case, or as their numbers. */

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import { checkPath } from '../system/typed-path.ts';
+import { warnOnce } from '../system/warnings.ts';
 
 export type DurableKind = 'sqlite' | 'level' | 'file';
 export type StoreKind = DurableKind | 'memory';
@@ -103,6 +104,11 @@ export function checkNoCutOffRecovery(directory: string): void {
 /** Returns the store inside `path` if that is a data directory of this kind, else `path` itself. */
 export function storePath(path: string, kind: DurableKind): string {
   checkPath(CLASS_NAMES[kind], path);
+  if (path === ':memory:') {
+    const rule = `${CLASS_NAMES[kind]} takes ':memory:' as a path, and keeps its data on the disk`;
+    const remedy = "use MemoryLogStore from 'holdfast', or write './:memory:' to keep these data";
+    warnOnce('HOLDFAST_MEMORY_PATH', `${rule}: ${remedy}`);
+  }
   checkNoCutOffRecovery(basename(path) === STORE_NAMES[kind] ? dirname(path) : path);
   if (existsSync(join(path, STORE_MARKER))) return path;
   const inside = join(path, STORE_NAMES[kind]);

@@ -280,7 +280,7 @@ test('[SWAP-5] a replica on a disk says whether it recovers a lost majority', ()
   assert.throws(() => lineOf({ store: 'leveldb' as never }), /did you mean 'level'/);
 });
 
-test("[SWAP-6] SQLite follows a link, and rejects a new ':memory:'", async (t) => {
+test("[SWAP-6] SQLite follows a link, and warns that ':memory:' is a file", async (t) => {
   const shop = new Directory(t);
   symlinkSync('volume/shop.db', join(shop.root, 'link.db'));
   await shop.write(new SqliteLogStore({ path: join(shop.root, 'link.db') }));
@@ -288,8 +288,10 @@ test("[SWAP-6] SQLite follows a link, and rejects a new ':memory:'", async (t) =
     await shop.kindFor(shop.process(new SqliteLogStore({ path: join(shop.root, name) })));
   }
   const inMemory = () => inFolder(shop.root, () => new SqliteLogStore({ path: ':memory:' }));
-  assert.throws(inMemory, /use MemoryLogStore/);
-  assert.equal(existsSync(join(shop.root, ':memory:')), false);
-  await shop.write(new SqliteLogStore({ path: join(shop.root, ':memory:') }));
+  const { mock } = t.mock.method(process, 'emitWarning', () => undefined);
+  await shop.write(inMemory());
+  assert.equal(existsSync(join(shop.root, ':memory:')), true);
   await shop.kindFor(shop.process(inMemory()));
+  assert.equal(mock.callCount(), 1);
+  assert.match(String(mock.calls[0]!.arguments[0]), /use MemoryLogStore/);
 });
