@@ -31,7 +31,9 @@ test("[SERVICE-50] the start's error has the remedy of its platform", () => {
 function verdictOf(...call: Parameters<typeof checkLocal>): string {
   try {
     const warning = checkLocal(...call);
-    return warning === undefined ? 'fine' : /no volume|one instance|no backups/.exec(warning)![0];
+    return warning === undefined
+      ? 'fine'
+      : /no volume|one instance|no backups|a cache/.exec(warning)![0];
   } catch (error) {
     assert.match(String(error), /local cannot work/);
     return 'rejected';
@@ -50,13 +52,13 @@ test('[SERVICE-50] `local` is rejected where no deploy works, and warns where on
     [{}, true, ['fine', 'fine', 'one instance', 'no volume']],
     [FLY, false, ['one instance', 'one instance', 'one instance', 'no volume']],
     [RAILWAY, true, ['fine', 'no backups', 'one instance', 'no volume']],
-    [RENDER, true, ['fine', 'no backups', 'rejected', 'rejected']],
+    [RENDER, true, ['fine', 'no backups', 'rejected', 'a cache']],
     [
       { ...RENDER, RENDER_SERVICE_TYPE: 'worker' },
       true,
       ['fine', 'no backups', 'one instance', 'no volume'],
     ],
-    [{ K_SERVICE: 'shop' }, true, ['rejected', 'rejected', 'rejected', 'rejected']],
+    [{ K_SERVICE: 'shop' }, true, ['rejected', 'a cache', 'rejected', 'a cache']],
     [{ K_SERVICE: 'shop', FUNCTIONS_EMULATOR: 'true' }, false, ['fine', 'fine', 'fine', 'fine']],
   ] as const) {
     const found = places.map((one) => verdictOf(variables, { ...one, path: '/data', isContainer }));

@@ -38,7 +38,7 @@ export function checkDevelopment(variables: Variables): void {
 
 /**
  * Returns a warning if the data or locks of one machine are at risk on this host.
- * @throws HoldfastError `invalid-argument` where no deploy can keep them
+ * @throws HoldfastError `invalid-argument` where the next deploy would wait forever for the backups
  */
 export function checkLocal(variables: Variables, place: LocalPlace): string | undefined {
   const platform = deployedPlatform(variables);
@@ -49,8 +49,13 @@ export function checkLocal(variables: Variables, place: LocalPlace): string | un
   if (local === 'never' || (local === 'with-disk' && lacksVolume)) {
     const where = local === 'never' ? name : `${name} without a disk at ${path}`;
     const why = 'a deploy runs the new instance beside the old one, and the two share no folder';
-    const rule = `HOLDFAST_DISCOVER=local cannot work on ${where}: ${why}`;
-    throw new HoldfastError('invalid-argument', `${rule}. ${advice}`);
+    if (hasBackups) {
+      const rule = `HOLDFAST_DISCOVER=local cannot work on ${where}: ${why}`;
+      const harm = "The new one would wait for the old one's backups, and never be ready";
+      throw new HoldfastError('invalid-argument', `${rule}. ${harm}. ${advice}`);
+    }
+    const rule = `HOLDFAST_DISCOVER=local suits only a cache on ${where}: ${why}`;
+    return `${rule}. Each instance will begin empty, ${SEPARATE}. ${advice}`;
   }
   if (lacksVolume && !hasBackups) {
     return `the data in ${path} are on no volume, so they end with this container. ${advice}`;
