@@ -48,7 +48,7 @@ test('[CLI-1060] the warnings end after a hundred names', async () => {
   assert.deepEqual(warnings.slice(100), ['further fields that are left out are not listed']);
 });
 
-test('[CLI-1060] a header with a TTL, but without key or value, rejects the file', async () => {
+test('[CLI-1060] a header with a TTL, but without key or value, causes a warning', async () => {
   for (const input of [
     'key,ttlMs\na,5',
     '\ufeff"Key";"TTL (s)"\r\na;5',
@@ -56,11 +56,14 @@ test('[CLI-1060] a header with a TTL, but without key or value, rejects the file
     'name\tvalue\texpires_at\na\t1\t5',
     'key, valueEncoding\na, base64',
   ]) {
-    await assert.rejects(read(input), /line \d: a header must name the columns key and value/);
+    const warnings: string[] = [];
+    await read(input, { onWarning: (text) => warnings.push(text) });
+    assert.match(String(warnings), /line \d is not read as a header: .* columns key and value/);
   }
+  await reads('key,ttlMs\na,5', { key: 'ttlMs', a: '5' });
   await reads('key\tttlMs', { key: 'ttlMs' }, { quotes: 'keep' });
   await reads('a\t1\nkey\tttlMs', { a: '1', key: 'ttlMs' });
-  assert.equal(isPlainLine('key\tttlMs', true), false);
+  assert.equal(isPlainLine('key\tttlMs', true), true);
   assert.equal(isPlainLine('key\tttlMs', false), true);
 });
 
@@ -71,8 +74,14 @@ test('[CLI-1060] a possible header, or a third column without one, causes a warn
   assert.match(String(below), /line 2 is not read as a header/);
 });
 
-test('[CLI-174] a ttlMs that is no plain number is rejected', async () => {
-  for (const input of ['key;value;ttlMs\na;1;60.000', '{"key":"a","value":1,"ttlMs":true}']) {
-    assert.match(String((await read(input)).faults), /"ttlMs"/);
-  }
+test('[CLI-1060] a point in a ttlMs is a decimal point, and causes one warning', async () => {
+  const input = 'key;value;ttlMs\na;1;60.000\na;1;90.000';
+  const [warning, ...others] = await warningsOf(input);
+  assert.match(warning!, /line 2: the "ttlMs" 60.000 is read as 60 ms/);
+  assert.deepEqual(others, []);
+  assert.equal((await read(input)).records[0]!.ttlMs, 60);
+});
+
+test('[CLI-174] a ttlMs that is no number is rejected', async () => {
+  assert.match(String((await read('{"key":"a","value":1,"ttlMs":true}')).faults), /"ttlMs"/);
 });

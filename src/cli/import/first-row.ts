@@ -1,5 +1,4 @@
 /** Checks whether the first row is a header, although it does not name both `key` and `value`. */
-import { usageError } from '../exit.ts';
 import { isComment, KEY_HEADING, unquoted, VALUE_HEADING } from './headerless.ts';
 
 /** Headings that only `export` writes. */
@@ -14,10 +13,7 @@ export function cellsOf(line: string, delimiter: string): string[] {
 }
 
 /** Returns the filled cells of the first row that has several, which skips titles and notes. */
-export function firstRowOf(
-  head: string,
-  afterLine = 0,
-): { line: number; cells: readonly string[] } {
+function firstRowOf(head: string, afterLine = 0): { line: number; cells: readonly string[] } {
   for (const [at, text] of head.split(/\r\n?|\n/).entries()) {
     if (/^\s*[{[]/.test(text)) break;
     const delimiter = text.includes('\t') ? '\t' : /[,;]/.exec(text)?.[0];
@@ -28,21 +24,18 @@ export function firstRowOf(
   return { line: 0, cells: [] };
 }
 
-/** Whether the rows below these cells have a TTL or an encoding, which must not become a value. */
-export function isIncompleteHeader(cells: readonly string[]): boolean {
+/** Whether the rows below these cells have a TTL or an encoding, which would become a value. */
+function isIncompleteHeader(cells: readonly string[]): boolean {
   const names = (heading: RegExp): boolean => cells.some((cell) => heading.test(cell));
   return (
     (names(KEY_HEADING) || names(VALUE_HEADING)) && (names(OWN_HEADING) || names(EXPIRY_HEADING))
   );
 }
 
-/** @throws ExitError if the row is a header. One that may also be a record causes a warning. */
+/** Warns of a row that is read as a record, although it may be a header. */
 export function checkFirstRow(head: string, warn: (text: string) => void): void {
   const { line, cells } = firstRowOf(head);
   const rule = 'a header must name the columns key and value';
-  if (isIncompleteHeader(cells)) {
-    throw usageError(`line ${line}: ${rule}; if this is a record, put such a header above it`);
-  }
   const hasHeading = cells.some(
     (cell) => /^(?:key|value)$/i.test(cell) || OWN_HEADING.test(cell) || EXPIRY_HEADING.test(cell),
   );

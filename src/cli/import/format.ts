@@ -1,7 +1,7 @@
 /** Detects the record format from the beginning of an input. */
 import { parse } from 'csv-parse/sync';
 import { usageError } from '../exit.ts';
-import { cellsOf, firstRowOf, isIncompleteHeader } from './first-row.ts';
+import { cellsOf } from './first-row.ts';
 import { isComment, isSetting, NO_SETTINGS, preambleOf, type Preamble } from './headerless.ts';
 import { isJson } from './json-text.ts';
 import type { TrailingTabs } from './lines.ts';
@@ -121,7 +121,6 @@ function plainTable(delimiter: string, lines: readonly string[], skipLines: numb
 export function isPlainLine(line: string, isFirst: boolean): boolean {
   // A quote at the end of a key could be read as closing a quote from an earlier line.
   if (/^\{|^[^\t]*"\t|^[^\t]*\t.*\t$/s.test(line) || isSetting(line)) return false;
-  if (isFirst && isIncompleteHeader(firstRowOf(line).cells)) return false;
   const isTitle = isFirst && preambleOf([line, 'a\tb'], TAB).size > 0;
   return !isTitle && formatOf(line, true, undefined).type === 'lines';
 }

@@ -32,10 +32,24 @@ export async function* readRecords(
     onWarning(keptQuotes(format.ambiguousLine));
   }
   const reportLeftOut = leftOutReporter(onWarning);
+  const reportAmbiguousTtl = ambiguousTtlReporter(onWarning);
   for await (const one of recordsIn(chunks, format)) {
     reportLeftOut(one);
+    reportAmbiguousTtl(one);
     yield one;
   }
+}
+
+/** Returns a function that takes each record, and warns of the first with an ambiguous TTL. */
+function ambiguousTtlReporter(warn: (text: string) => void): (one: Numbered) => void {
+  let hasWarned = false;
+  return ({ line, parsed }) => {
+    if (hasWarned || parsed.type !== 'record' || parsed.ambiguousTtl === undefined) return;
+    hasWarned = true;
+    const rule = `the "ttlMs" ${parsed.ambiguousTtl} is read as ${parsed.record.ttlMs} ms`;
+    const remedy = 'if points separate thousands in this file, remove them and import it again';
+    warn(`line ${line}: ${rule}: ${remedy}`);
+  };
 }
 
 function recordsIn(chunks: AsyncIterable<Buffer>, format: InputFormat): AsyncIterable<Numbered> {

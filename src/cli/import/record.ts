@@ -14,6 +14,8 @@ export type Parsed =
       readonly record: ImportRecord;
       /** The names of the columns or fields whose content the record lacks. */
       readonly leftOut?: readonly string[];
+      /** A `ttlMs` such as `60.000`, whose point may have been meant to separate thousands. */
+      readonly ambiguousTtl?: string;
     }
   | { readonly type: 'blank' }
   | { readonly type: 'bad'; readonly reason: string };
@@ -52,12 +54,12 @@ export function recordOf(fields: Fields): Parsed {
   if (valueContent === undefined) return bad(`"valueEncoding" ${ONLY_BASE64}`);
   const record = { key: keyContent, value: valueContent };
   if (isAbsent(ttlMs)) return { type: 'record', record };
-  if (typeof ttlMs === 'string' && /^\s*[1-9]\d{0,2}\.\d{3}\s*$/.test(ttlMs)) {
-    return bad(`the point in the "ttlMs" ${ttlMs} may separate thousands: write only digits`);
-  }
-  const left = typeof ttlMs === 'string' || typeof ttlMs === 'number' ? Number(ttlMs) : NaN;
+  // `true` would be 1 ms, so the import would in effect delete the key.
+  const left = ttlMs === true ? NaN : Number(ttlMs);
   if (!(left > 0)) return bad('"ttlMs" has to be a number of milliseconds above zero');
-  return { type: 'record', record: { ...record, ttlMs: Math.ceil(left) } };
+  const parsed = { type: 'record', record: { ...record, ttlMs: Math.ceil(left) } } as const;
+  const isAmbiguous = typeof ttlMs === 'string' && /^\s*[1-9]\d{0,2}\.\d{3}\s*$/.test(ttlMs);
+  return isAmbiguous ? { ...parsed, ambiguousTtl: ttlMs.trim() } : parsed;
 }
 
 const ONLY_BASE64 = 'is not "base64", or the text that it describes is not valid base64';
