@@ -1,6 +1,7 @@
 /** The code that runs a node or reads its state: half of the library. See `nodeCode`. */
 export { emptyRegistry, readStoredRegistry } from '../server/index.ts';
 export { DirectNode } from '../server/lifecycle/direct-node.ts';
+export { loadKind } from '../stores/built-in.ts';
 export { ServiceStore } from '../stores/service-store.ts';
 export { startRegistryNode } from './registry-node.ts';
 export { startReplica } from './replica/replica-node.ts';

@@ -74,6 +74,14 @@ const create = text.transform((typed, context) => {
   return z.NEVER;
 });
 
+/** Accepts any spelling of the number, such as the `3.0` of a template. */
+const voters = z
+  .preprocess(
+    (typed) => (Number(typed) ? String(Number(typed)) : typed),
+    oneOf(['1', '3', '5', '7']),
+  )
+  .transform(Number);
+
 const handOver = text.superRefine((typed, context) => {
   try {
     if (typed !== '0') parseDuration(typed);
@@ -104,7 +112,7 @@ const RULES: { readonly [Name in keyof RuleValues]: z.ZodType<RuleValues[Name]> 
   addresses: addresses.optional(),
   discover: discover.optional(),
   create: create.optional(),
-  voters: oneOf(['1', '3', '5', '7']).transform(Number).optional(),
+  voters: voters.optional(),
   handOver: handOver.optional(),
   store: oneOf(STORE_KINDS),
   http: http.optional(),

@@ -1,5 +1,6 @@
 /** Reads the variables of a service by the rules of `serve`, and warns of those that it ignores. */
 import { HoldfastError, oneLine } from '../base/index.ts';
+import { SKIP_TOKEN } from '../node/index.ts';
 import { expandPath } from '../system/typed-path.ts';
 import { ruleOf } from './schema.ts';
 import { GROUPS } from './setting-tables.ts';
@@ -14,6 +15,9 @@ import {
 } from './variable-names.ts';
 
 type Warn = (text: string) => void;
+
+/** Services before 0.7.0 did not read these variables, and started with any value. */
+const IGNORED_IF_INVALID: ReadonlySet<FlagName> = new Set(['store', 'skip-entry']);
 
 interface KnownVariable {
   readonly readBy: readonly Reader[];
@@ -53,13 +57,18 @@ export function readVariables(
     if (!text) continue;
     const expanded = PATH_NAMES.includes(name) ? expandPath(variable, text, warn) : undefined;
     const { data, error } = ruleOf(FLAGS[name]).safeParse(expanded ?? text);
-    if (error !== undefined) {
-      const rule = oneLine(error.issues[0]!.message);
-      throw new HoldfastError('invalid-argument', `${variable}: ${rule}`);
-    }
-    values[name] = data;
+    const problem = error?.issues[0]!.message ?? skipTokenProblem(name, text);
+    if (problem === undefined) values[name] = data;
+    else if (IGNORED_IF_INVALID.has(name)) warn(`${variable} has no effect: ${oneLine(problem)}`);
+    else throw new HoldfastError('invalid-argument', `${variable}: ${oneLine(problem)}`);
   }
   return values;
+}
+
+function skipTokenProblem(name: FlagName, text: string): string | undefined {
+  if (name !== 'skip-entry') return undefined;
+  if (text.split(',').every((token) => SKIP_TOKEN.test(token.trim()))) return undefined;
+  return 'it must have tokens such as 1207-0-9f3a61c4, from the error that stopped the node';
 }
 
 /**

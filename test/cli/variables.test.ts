@@ -115,3 +115,11 @@ test('[SERVICE-20] a wrong value fails only a process that uses it', () => {
   const client = { HOLDFAST_ENDPOINTS: 'a:1' };
   assert.deepEqual(ofService({ ...client, HOLDFAST_LISTEN: ':' }), ofService(client));
 });
+
+test('[SERVICE-20] an invalid store or skip token is ignored with a warning', () => {
+  for (const variable of ['HOLDFAST_STORE', 'HOLDFAST_SKIP_ENTRY']) {
+    const { options, warnings } = ofService({ ...REPLICA, [variable]: 'none' });
+    assert.deepEqual(options, ofService(REPLICA).options);
+    assert.match(warnings.join(), new RegExp(`^${variable} has no effect: it must`));
+  }
+});

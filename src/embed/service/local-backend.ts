@@ -22,7 +22,7 @@ import {
   releaseCommandOf,
   unreachedError,
 } from './release-command.ts';
-import { describeData, locationLog, storeForChecks } from './store-option.ts';
+import { describeData, locationLog, storeForChecks, usableStore } from './store-option.ts';
 import { isTest } from './variables.ts';
 
 const ID = 'local';
@@ -70,7 +70,7 @@ export function asLocal(
         isTest(process.env) && store === options.store && options.data === undefined;
       const stores = isBorrowed
         ? asGiven(store)
-        : new ServiceStore(path, options.store, locationLog(options, log));
+        : new ServiceStore(path, await usableStore(options, log), locationLog(options, log));
       const local = { path, createFolder, setup, stores, resolved, createUntil, client, log };
       return await openLocal({ ...local, ifOwned: command && unreachedError(command) }, events);
     },

@@ -7,7 +7,7 @@ import { dateNow } from '../../system/index.ts';
 import { nodeCode } from '../node-loader.ts';
 import type { ResolvedDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
-import { describeData, describeInstance, locationLog } from './store-option.ts';
+import { describeData, describeInstance, locationLog, usableStore } from './store-option.ts';
 
 interface ReplicaStore {
   /** Where the data are, for the log. */
@@ -26,7 +26,8 @@ export function replicaStore(options: ServiceOptions, log: NodeLogger): ReplicaS
   if (data !== undefined) {
     const prepare = async (): Promise<LogStore> => {
       const { ServiceStore } = await nodeCode.load();
-      return await new ServiceStore(resolve(data), store, locationLog(options, log)).prepare();
+      const usable = await usableStore(options, log);
+      return await new ServiceStore(resolve(data), usable, locationLog(options, log)).prepare();
     };
     return { place: describeData(data, store), isInMemory: false, prepare };
   }

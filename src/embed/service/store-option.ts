@@ -1,5 +1,5 @@
 /** The option `store` of a service, before any store is opened. */
-import { HoldfastError, nearestName, oneLine, type LogLevel } from '../../base/index.ts';
+import { HoldfastError, messageOf, nearestName, oneLine, type LogLevel } from '../../base/index.ts';
 import { STORE_NAMES } from '../../log-store/data-directory.ts';
 import { MemoryLogStore, type LogStore } from '../../log-store/index.ts';
 import { locationOf } from '../../log-store/store-location.ts';
@@ -11,9 +11,29 @@ import {
   viewDirectory,
 } from '../../stores/directory-view.ts';
 import { printToStderr } from '../../system/index.ts';
+import { nodeCode } from '../node-loader.ts';
 import type { ServiceOptions } from './api.ts';
 
 type Option = ServiceOptions['store'];
+
+export interface StoreChoice {
+  readonly store?: Option;
+  readonly isStoreFromVariable?: boolean;
+}
+
+/** Resolves to the option. HOLDFAST_STORE may be set for `serve`, so it needs a driver to count. */
+export async function usableStore(choice: StoreChoice, log: NodeLogger): Promise<Option> {
+  const { store, isStoreFromVariable } = choice;
+  if (isStoreFromVariable !== true || typeof store !== 'string') return store;
+  const { loadKind } = await nodeCode.load();
+  try {
+    await loadKind(store);
+    return store;
+  } catch (error) {
+    log.write('warn', `HOLDFAST_STORE=${store} has no effect: ${messageOf(error)}`);
+    return undefined;
+  }
+}
 
 /** @throws HoldfastError `invalid-argument` */
 export function checkStoreOption(store: unknown): void {

@@ -11,7 +11,7 @@ import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
 import type { ServiceOptions, ServiceStatus } from './api.ts';
 import { checkDevelopment } from './hosting.ts';
-import { describeInstance } from './store-option.ts';
+import { describeInstance, type StoreChoice } from './store-option.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 type Warn = (text: string) => void;
@@ -30,7 +30,7 @@ export function withVariables(
   given: ServiceOptions,
   variables: Variables,
   warn: Warn = () => undefined,
-): ServiceOptions {
+): ServiceOptions & StoreChoice {
   warnOfIgnoredVariables(variables, warn);
   const options = Object.fromEntries(Object.entries(given).filter(([, one]) => one !== undefined));
   const mode = modeOf(given, variables);
@@ -63,8 +63,8 @@ export function withVariables(
 }
 
 /** HOLDFAST_STORE may be set for `serve`, so a value that does not suit this process only warns. */
-function storeOption(kind: StoreKind, isInMemory: boolean, warn: Warn): ServiceOptions {
-  if (kind !== 'memory' && !isInMemory) return { store: kind };
+function storeOption(kind: StoreKind, isInMemory: boolean, warn: Warn): StoreChoice {
+  if (kind !== 'memory' && !isInMemory) return { store: kind, isStoreFromVariable: true };
   if (kind !== 'memory' || !isInMemory) {
     const rule = 'a replica without HOLDFAST_DATA uses memory, and any other process a disk';
     warn(`HOLDFAST_STORE=${kind} has no effect: ${rule}`);
