@@ -46,6 +46,8 @@ const parts = [
   ['api/services', 'api/services.mjs'],
   ['api/secrets-and-backups', 'api/secrets-and-backups.mjs'],
   ['api/express', 'api/express.mjs'],
+  ['api/doubtful-uses', 'api/doubtful-uses.mjs'],
+  ['cli/doubtful-uses', 'cli/doubtful-uses.mjs'],
   ['api/holds', 'api/holds.mjs'],
   ['api/job-defaults', 'api/job-defaults.mjs'],
   ['api/machines', 'api/machines.mjs'],
