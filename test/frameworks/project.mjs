@@ -15,7 +15,7 @@ const until = untilWith({ withinMs: 240_000, everyMs: 100 });
  * Leaves out the compiler's count of errors, names of files such as `/error.js`, and the advice
  * that Next.js gives at each first build with `CI` set.
  */
-const NOISE = /warn|⚠(?! No build cache found)|^⨯|(?<!Found 0 |\/)error/i;
+const NOISE = /warn|⚠(?! No build cache found| Slow filesystem)|^⨯|(?<!Found 0 |\/)error/i;
 const running = new Set();
 
 /** Kills the commands that still run, with the processes that they have started. */
