@@ -111,6 +111,22 @@ function lockReserve(log: Recorder): void {
   log.edge(1000, 1, (trial, length) => trial.accepts({ ...lock(text(length)), metadata }, session));
 }
 
+/** Only a transaction that stores nothing but TTLs, in any branch, may use the reserve. */
+function ttlReserve(log: Recorder): void {
+  log.send(txn(times(100, (i) => put(`k${i}`, text(256)))));
+  const expire = { type: 'expire', key: 'k0', ttlMs: 9000 } as const;
+  const commands = [
+    txn([expire]),
+    txn([get('k1'), txn([expire])]),
+    txn([leasePut('k0', { value: undefined, lease: undefined, ttlMs: 9000 })]),
+    txn([leasePut('k0', { value: undefined, ttlMs: 9000 })]),
+    txn([leasePut('k0', { lease: undefined, ttlMs: 9000 })]),
+    txn([expire], [], [put('k1')]),
+    txn([expire, txn([{ type: 'increment', key: 'n', by: 1 }])]),
+  ];
+  for (const command of commands) log.memoryEdge(command);
+}
+
 function cachedResults(log: Recorder): void {
   const session = log.session();
   log.each([activate(), put('k/a', text(3000)), put('k/b', text(3000))]);
@@ -231,4 +247,5 @@ export const MEMORY: readonly Scenario[] = [
   { name: 'memory for timers', since: 4, write: timers },
   { name: 'memory for persist', since: 5, write: persist },
   { name: 'memory reserved for locks', since: 6, write: lockReserve },
+  { name: 'memory reserved for TTLs', since: 7, write: ttlReserve },
 ];

@@ -85,8 +85,21 @@ function ranges(log: Recorder): void {
   }
 }
 
+/** Counts before and after the transaction's own changes, at each kind of revision. */
+function counts(log: Recorder): void {
+  fill(log);
+  const current = selected(ALL, { countOnly: true });
+  for (const change of [put('k/new'), remove('k/a')]) {
+    const { revision } = log.tick();
+    const latest = { ...current, revision };
+    const earlier = { ...current, revision: (revision - 1) as Revision };
+    log.expect('txn', txn([latest, change, latest, txn([latest]), earlier, current]));
+  }
+}
+
 export const TRANSACTIONS: readonly Scenario[] = [
   { name: 'compares', since: 1, write: compares },
   { name: 'operations', since: 1, write: operations },
   { name: 'ranges', since: 1, write: ranges },
+  { name: 'counts at a revision', since: 7, write: counts },
 ];
