@@ -58,6 +58,7 @@ const parts = [
   ['api/operations', 'api/operations.mjs'],
   ['api/history', 'api/history.mjs'],
   ['api/changes', 'api/changes.mjs'],
+  ['api/updates', 'api/updates.mjs'],
   ['api/keys', 'api/keys.mjs'],
   ['api/clients', 'api/clients.mjs'],
   ['api/exports', 'api/exports.mjs'],

@@ -69,6 +69,7 @@ await check('the variables of a replica', async () => {
     DATA: scratch(),
     BACKUPS: scratch(),
     BACKUP_INTERVAL: '1s',
+    ADOPTS: '0123456789abcdef',
     RESTORE: backupFile,
     CREATE: 'true',
     ZONE: 'west',
@@ -89,6 +90,34 @@ await check('the variables of a replica', async () => {
     await until('a backup', () => readdirSync(variables.BACKUPS).some((n) => n.endsWith('.gz')));
     ok(readdirSync(variables.DATA).length > 0);
   });
+});
+
+await check('HOLDFAST_STORE moves the data', async () => {
+  const local = { DISCOVER: 'local', DATA: scratch() };
+  for (const [moves, STORE] of ['sqlite', 'file'].entries()) {
+    await withVariables({ ...local, STORE }, async (service) => {
+      equal(service.status().node.store, STORE);
+      equal(await service.registry.increment('starts'), moves + 1);
+    });
+  }
+});
+
+await check('a logger as `log`, and the error in `retryDelay`', async () => {
+  const lines = [];
+  const child = (fields) => {
+    const write = (line) => lines.push({ ...fields, line });
+    return { debug: write, info: write, warn: write, error: write, child };
+  };
+  const service = Holdfast.service('logged', { ...quiet, log: child({}) });
+  const failure = new Error('no address');
+  const errors = [];
+  const retryDelay = (_attempt, error) => errors.push(error);
+  service.jobs.queue('mails').work(() => Promise.reject(failure), { attempts: 2, retryDelay });
+  await service.start();
+  await service.jobs.queue('mails').add('ada');
+  await until('the warning', () => lines.some(({ queue }) => queue === 'mails'));
+  equal(await until('the retry', () => errors[0]), failure);
+  await service.stop();
 });
 
 await check('variables that keep a service from starting', async () => {
@@ -121,6 +150,15 @@ await check('a new testService, and election.lead', async () => {
   await election.lead('first', work, { ttl: '10s', signal: stop.signal });
   equal(Buffer.from(leader.value).toString(), 'second');
   equal(await election.leader(), undefined);
+});
+
+await check('`onError` of election.lead', async () => {
+  const election = testService().registry.election('primary');
+  const failure = new Error('no database');
+  const stop = new AbortController();
+  const options = { signal: stop.signal, onError: (error) => stop.abort(error) };
+  await election.lead('first', () => Promise.reject(failure), options);
+  equal(stop.signal.reason, failure);
 });
 
 finish();

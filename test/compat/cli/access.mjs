@@ -99,6 +99,9 @@ async function flagsOfServe() {
   equal(server.child.exitCode, null, server.stderr);
   const line = `put audited 1 --endpoints ${peers.b} --tls-ca ca.pem ${OPS}`;
   await until('the admin', async () => (await start('holdfast', line).ended).code === 0);
+  write('join.txt', await holdfast(`member token --id u --endpoints ${peers.b} ${tls} ${OPS}`));
+  const joining = `--id u --listen ${commands.joining} --join --store memory`;
+  await holdfast(`config --check ${joining} ${tls} --token-file join.txt`);
   server.child.kill('SIGTERM');
   equal((await server.ended).code, 0);
   match(readFileSync(join(directory, 'audit.jsonl'), 'utf8'), /"audited"/);

@@ -91,8 +91,9 @@ async function realClusters() {
 }
 
 async function orders() {
-  const faults = 'timeouts reads crashes slow-writes cuts losses repeats transfers changes';
-  const counts = `${faults} snapshots ticks`.split(' ').map((name) => `--${name} 0`);
+  const faults = '--timeouts --crashes --slow-writes --cuts --losses --repeats';
+  const events = '--reads --transfers --changes --snapshots --ticks';
+  const counts = `${faults} ${events}`.split(' ').map((flag) => `${flag} 0`);
   const bounds = '--nodes 3 --commands 1 --single-entries --surprises 1 --time 60s --memory 200';
   ok(json('explore', await jepsenLite(0, `explore ${bounds} ${counts.join(' ')} -w json`)));
   await jepsenLite(0, 'explore --empty --nodes 1 --surprises 0');

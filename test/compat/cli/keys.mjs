@@ -25,6 +25,8 @@ async function keys() {
   equal(await holdfast('list k/'), 'k/a\t1\nk/b\ttwo\n');
   ok(json('list', await holdfast('ls k/ --limit 1 --consistency local --write-out json')));
   equal(await holdfast('list k/ --keys-only'), 'k/a\nk/b\n');
+  equal(await holdfast('list k/ --keys-only --descending'), 'k/b\nk/a\n');
+  equal(await holdfast('list k/ --keys-only --end k/b'), 'k/a\n');
   equal(await holdfast('list k/ --count'), '2\n');
   await holdfast(`put k/e 1 --session ${id} --ephemeral`);
   await holdfast('delete k/e --session', id);
@@ -34,6 +36,20 @@ async function keys() {
   equal(await holdfast('delete k/ --prefix'), '1\n');
   equal(errorOf(await holdfastFails(2, 'put', '', '1', '-w', 'json')).exitCode, 2);
   await holdfastFails(2, 'put --nonsense k 1');
+}
+
+/** The TTL of a printed record, rounded to ten minutes. */
+const minutesOf = (text) => Math.round(JSON.parse(text).ttlMs / 600_000) * 10;
+
+async function ttls() {
+  const id = (await holdfast('session open --ttl 10m')).trim();
+  equal(await holdfast('increment ttl/n --ttl 1h'), '1\n');
+  equal(json('increment', await holdfast(`increment ttl/n -3 --session ${id} -w json`)).sum, -2);
+  equal(minutesOf(await holdfast('put ttl/n 5 --keep-ttl -w json')), 60);
+  json('expire', await holdfast(`expire ttl/n 2h --session ${id} -w json`));
+  await holdfast('cas ttl/n 5 6 --keep-ttl');
+  equal(minutesOf(await holdfast('get ttl/n -w json')), 120);
+  await holdfastFails(1, 'expire ttl/none 1h');
 }
 
 const CONDITIONS = ['if value t/a = 5', 'if version t/a = 1', 'if exists t/a', 'if absent t/z'];
@@ -85,6 +101,7 @@ async function files() {
 
 export async function checkKeys() {
   await check('put, get, list, delete, persist', keys);
+  await check('increment, expire, --keep-ttl', ttls);
   await check('txn, cas', transactions);
   await check('watch', watches);
   await check('import, export', files);

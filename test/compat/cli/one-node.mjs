@@ -60,6 +60,7 @@ async function settings() {
   match(await (await fetch(`http://${webAt}/metrics`)).text(), /holdfast_/);
   await holdfast('put kept yes');
   ok(json('level', await holdfast('level -w json')));
+  await holdfast('level --raise');
   await stop();
 }
 

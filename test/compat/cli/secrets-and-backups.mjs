@@ -17,6 +17,7 @@ const node = start('holdfast', `serve ${REPLICA} ${BACKUPS} ${ADOPTS} ${OWN} --h
 
 await check('serve, config and other commands with a secret and backups', async () => {
   equal(await holdfast(`config --check ${REPLICA} ${BACKUPS} --insecure`), '');
+  equal(await holdfast(`config --check ${REPLICA} ${BACKUPS} ${ADOPTS} ${OWN}`), '');
   await until('the node', () => / serves /.test(node.stdout + node.stderr));
   await holdfast(`put k v ${OWN}`);
   json('status with backups', await holdfast(`status --endpoints ${peers.a} ${OWN} -w json`));
@@ -42,7 +43,7 @@ await check('snapshot list, status and restore with the address of backups', asy
 
 await check('snapshot revert', async () => {
   const [{ name }] = JSON.parse(await holdfast('snapshot list backups -w json'));
-  equal(JSON.parse(await holdfast(`snapshot revert backups/${name} -w json`)).keys, 1);
+  equal(json('snapshot revert', await holdfast(`snapshot revert backups/${name} -w json`)).keys, 1);
 });
 
 await check('jepsen-lite one-machine, replicas --backups, mutants --first-seed', async () => {
