@@ -8,6 +8,7 @@ import { SqliteLogStore } from 'holdfast/adapters/sqlite';
 import { checkers, readHistory, simulate } from 'holdfast/jepsen-lite';
 import { claimAddresses, takeTurn } from '../addresses.mjs';
 import { check, deepEqual, equal, finish, match, ok, refused, scratch, take } from '../checks.mjs';
+import { checkMarks, checkReverted } from './backup-storage.mjs';
 import {
   ADDRESSES,
   isKilled,
@@ -23,6 +24,7 @@ import { readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
 import { checkHoldHasEnded, checkRecovered } from './recovered.mjs';
 import { checkReplicas } from './replicas.mjs';
+import { checkServiceStore } from './service-stores.mjs';
 import { checkFinalBackup, checkService } from './services.mjs';
 import { checkShared, checkSharedBackup } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
@@ -180,6 +182,9 @@ async function checkEach(part, checkOne, title = (name) => name) {
 const backupOf = (name) => `the backup of ${name}`;
 
 await takeTurn(ADDRESSES);
+// This check mostly waits, so it runs beside those that start no service.
+const marks =
+  expected.marks && check('marks of silence', () => checkMarks(directory, expected.marks));
 await checkEach('clusters', checkCluster);
 await checkEach('machines', checkMachines);
 await checkEach('shared', checkShared);
@@ -196,7 +201,12 @@ await check('the backup', checkBackup);
 if (expected.replicas !== undefined) {
   await check('replicas', () => checkReplicas(directory, expected.replicas));
 }
+await marks;
 await checkEach('services', checkService);
+await checkEach('serviceStores', checkServiceStore);
+if (expected.reverted !== undefined) {
+  await check('a reverted storage', () => checkReverted(directory, expected.reverted));
+}
 if (expected.services !== undefined) {
   const stopped = expected.services['service-stopped'];
   await check('the final backup', () => checkFinalBackup(directory, stopped));

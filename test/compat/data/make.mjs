@@ -9,6 +9,7 @@ import { inspectBackup, restoreBackup, saveBackup } from 'holdfast';
 import { simulate } from 'holdfast/jepsen-lite';
 import { takeTurn } from '../addresses.mjs';
 import { check, finish, hasFailed, scratch } from '../checks.mjs';
+import { makeMarks, makeReverted } from './backup-storage.mjs';
 import {
   ADDRESSES,
   ALL,
@@ -36,6 +37,7 @@ import { fillMachines, readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
 import { makeRecovered } from './recovered.mjs';
 import { makeReplicas } from './replicas.mjs';
+import { makeServiceStores } from './service-stores.mjs';
 import { makeServices } from './services.mjs';
 import { makeShared } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
@@ -146,6 +148,9 @@ for (const [part, clusters, make] of [
 }
 await check('replicas', async () => (expected.replicas = await makeReplicas(directory)));
 await check('services', async () => (expected.services = await makeServices(directory)));
+await check('stores', async () => (expected.serviceStores = await makeServiceStores(directory)));
+await check('marks of silence', async () => (expected.marks = await makeMarks(directory)));
+await check('a revert', async () => (expected.reverted = await makeReverted(directory)));
 await check('a recovery', async () => (expected.recovered = await makeRecovered(directory)));
 await check('a history and a replay file', makeRun);
 if (!hasFailed()) {

@@ -14,20 +14,20 @@ const FIRST_OWNER = 'backups/owner-1.json';
 const JOB_KEYS = ['done', 'dead', 'failed', 'moved', 'repeats'];
 const JOB_FIELDS = ['id', 'state', 'data', 'attempt', 'due', 'error', 'stack', 'result', 'rule'];
 
-const jsonIn = (folder, file) => JSON.parse(readFileSync(join(folder, file), 'utf8'));
+export const jsonIn = (folder, file) => JSON.parse(readFileSync(join(folder, file), 'utf8'));
 const ownersIn = (folder) =>
   readdirSync(join(folder, 'backups')).filter((name) => name.startsWith('owner'));
 const isCopyable = (path) => !statSync(path).isSocket();
 const holderOf = async ({ registry }, lock) => (await registry.lockQueue(lock))[0]?.token;
 
 /** Keeps the dates of files, since that of a lock is its holder's last heartbeat. */
-function copy(from, to) {
+export function copy(from, to) {
   cpSync(from, to, { recursive: true, preserveTimestamps: true, filter: isCopyable });
   return to;
 }
 
-async function withService(folder, options, use) {
-  const service = Holdfast.service('compat-service', {
+export function serviceIn(folder, options) {
+  return Holdfast.service('compat-service', {
     discover: 'local',
     data: join(folder, 'data'),
     backups: join(folder, 'backups'),
@@ -37,6 +37,10 @@ async function withService(folder, options, use) {
     log: () => undefined,
     ...options,
   });
+}
+
+export async function withService(folder, options, use) {
+  const service = serviceIn(folder, options);
   try {
     await service.start();
     return await use(service);
@@ -105,7 +109,7 @@ export function makeServices(directory) {
 }
 
 /** The recording release reads what this build writes, so each field has to keep its type. */
-function keepsFields(now, before, path) {
+export function keepsFields(now, before, path) {
   equal(typeof now, typeof before, `the type of ${path}`);
   if (typeof before !== 'object') return;
   const names = Array.isArray(before) && Array.isArray(before[0]) ? [0] : Object.keys(before);
