@@ -74,6 +74,19 @@ const RELEASED = {
     'conditionalClose',
     'lockReserve',
   ],
+  7: [
+    'ordinaryValues',
+    'expire',
+    'keepTtl',
+    'incrementTtl',
+    'countAtRevision',
+    'ttlReserve',
+    'mixedLimits',
+    'jointRepeats',
+    'supersededJobs',
+    'untracedDates',
+    'killedDrains',
+  ],
 };
 
 test('a released level keeps its features', () => {

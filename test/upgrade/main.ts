@@ -144,7 +144,7 @@ function serviceRuns(release: Release): readonly Run[] {
     title: `stores of ${release.version}`,
     act: (directory, report) => swapStores({ ...builds, directory }, report),
   };
-  return [formats, ...deploys, ...(release.version === FIRST_WITH_SERVICES ? [stores] : [])];
+  return [formats, ...deploys, stores];
 }
 
 function stuckRuns(release: Release): readonly Run[] {

@@ -12,6 +12,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.4.0', commit: 'd8ca7629872f607456087f5dabd5f3cca793ec2b' },
   { version: '0.5.0', commit: '33291a90bb88bd89989dfab070fdc8fb35cef5f7' },
   { version: '0.6.0', commit: '9ccd4ff9fcdcdca3c6fbf6a21a20c95247a364a0' },
+  { version: '0.7.0', commit: '19b17b3b4cc911876e1faa90ea4d3fee16acb0a5' },
 ];
 
 /** Where a release is kept packed, for clones whose history does not reach back to it. */

@@ -6,11 +6,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { gte } from 'semver';
 import type { Build } from '../builds.ts';
 import type { EmbeddedUpgradeOptions } from '../embedded/run.ts';
 import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 
+const FIRST_WITH_STORE_RECORD = '0.7.0';
+
+const FUNCTION = '(path) => new FileLogStore({ path })';
 const INSTANCE = "new FileLogStore({ path: 'own' })";
 const HIDDEN = "new FileLogStore({ path: 'hidden' })";
 const INSIDE = "new FileLogStore({ path: 'inside/holdfast-log' })";
@@ -34,10 +38,7 @@ async function run(build: Build, cwd: string, options: string, call: string): Pr
   return (await promisify(execFile)(process.execPath, args, settings)).stdout.trim();
 }
 
-export async function swapStores(
-  { from, to, directory }: EmbeddedUpgradeOptions,
-  report: (finding: Finding) => void,
-): Promise<void> {
+function stepMakers({ to, directory }: EmbeddedUpgradeOptions) {
   const step = (build: Build, data: string, store: string, expected: string): NamedStep => [
     `${build.name} with the store ${store} gives ${expected}`,
     async () => {
@@ -52,9 +53,16 @@ export async function swapStores(
       assert.equal(await run(to, directory, options, call), expected);
     },
   ];
+  return { step, use };
+}
+
+/** A release that reads no record of the store has all data after a swap, or fails. */
+function stepsWithoutRecord(options: EmbeddedUpgradeOptions): NamedStep[] {
+  const { from, to, directory } = options;
+  const { step, use } = stepMakers(options);
   const hasCreationDates = statSync(directory).birthtimeMs > 0;
   const aged = sleep(12_000);
-  const steps: NamedStep[] = [
+  return [
     step(from, 'script', HIDDEN, '1'),
 
     step(from, 'plain', 'undefined', '1'),
@@ -85,5 +93,33 @@ export async function swapStores(
     step(to, 'script', HIDDEN, '2'),
     step(to, 'script', "'level'", '3'),
   ];
-  await runSteps(steps, report).finally(() => rmSync(directory, { recursive: true }));
+}
+
+/** Each build finds the data wherever the other has put them. */
+function stepsWithRecord(options: EmbeddedUpgradeOptions): NamedStep[] {
+  const { from, to } = options;
+  const { step } = stepMakers(options);
+  const round = (one: Build, other: Build, name: string): NamedStep[] => [
+    step(one, `${name}-plain`, 'undefined', '1'),
+    step(other, `${name}-plain`, "'sqlite'", '2'),
+    step(one, `${name}-plain`, 'undefined', '3'),
+
+    step(one, `${name}-apart`, `new FileLogStore({ path: '${name}' })`, '1'),
+    step(other, `${name}-apart`, "'level'", '2'),
+    step(one, `${name}-apart`, `new FileLogStore({ path: '${name}' })`, '3'),
+
+    step(one, `${name}-function`, FUNCTION, '1'),
+    step(other, `${name}-function`, 'undefined', '2'),
+    step(other, `${name}-function`, FUNCTION, '3'),
+  ];
+  return [...round(from, to, 'upgrade'), ...round(to, from, 'rollback')];
+}
+
+export async function swapStores(
+  options: EmbeddedUpgradeOptions,
+  report: (finding: Finding) => void,
+): Promise<void> {
+  const hasRecord = gte(options.version, FIRST_WITH_STORE_RECORD);
+  const steps = hasRecord ? stepsWithRecord(options) : stepsWithoutRecord(options);
+  await runSteps(steps, report).finally(() => rmSync(options.directory, { recursive: true }));
 }
