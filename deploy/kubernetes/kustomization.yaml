@@ -19,7 +19,7 @@ images:
   - name: holdfast
     # The image's name in the container registry that you push it to.
     newName: holdfast
-    newTag: 0.7.0
+    newTag: 0.8.0
 # Applying a change to node.yaml triggers a rolling restart of the pods.
 configMapGenerator:
   - name: holdfast

@@ -5,7 +5,7 @@
  */
 
 /** This release; the same as `version` in package.json. */
-export const RELEASE = '0.7.0';
+export const RELEASE = '0.8.0';
 
 /** The first release that supports each level, from level 1 on. */
 const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'];
