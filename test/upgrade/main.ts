@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { gte } from 'semver';
+import { runsThird, type Third } from '../support/thirds.ts';
 import { buildOf, isInHistory, type Build, type Origin } from './builds.ts';
 import {
   FIRST_WITH_MACHINES,
@@ -168,6 +169,11 @@ function part(
   return (named.length > 0 ? named.includes(name) : excludedBy === undefined) ? runs() : [];
 }
 
+/** Excludes a part from the other thirds of CI. */
+function exceptIn(third: Third): true | undefined {
+  return runsThird(third) ? undefined : true;
+}
+
 /** An error outside of a run's steps is a failure, too. */
 async function runInTurn(runs: Iterable<Run>): Promise<void> {
   for (const { title, act } of runs) {
@@ -184,12 +190,12 @@ const waiting = [
   ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
   ...part('services', values.store, () => since(FIRST_WITH_SERVICES).flatMap(serviceRuns)),
   ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
-  ...part('access', values.store ?? values.to ?? values.quick, () => since('0.0.0').map(accessRun)),
-  ...part('machines', values.from ?? values.store ?? values.to ?? values.quick, () => [
+  ...part('access', values.store ?? values.to ?? exceptIn(2), () => since('0.0.0').map(accessRun)),
+  ...part('machines', values.from ?? values.store ?? values.to ?? exceptIn(1), () => [
     { title: 'a state machine', act: upgradeMachines },
   ]),
 ];
-const stuck = part('stuck', values.store ?? values.quick, () => releases.flatMap(stuckRuns));
+const stuck = part('stuck', values.store ?? exceptIn(3), () => releases.flatMap(stuckRuns));
 // Nothing is installed from here on, and reading these certificates slows the start of each node.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
