@@ -6,7 +6,7 @@ import { createFile, createLevel, createMemory, createSqlite, module } from './s
 
 /** Each method of the contract, batches, snapshots and damage. */
 const BASIC = /\[(L\d+|LOG-(1|3|6|14|15|36))\]/;
-const SLOW = /long log|\[L9\].* every index|in entry (?!8 )/;
+const SLOW = /a kill|long log|\[L9\].* every index|in entry (?!8 )/;
 const MIN_CASES = 20;
 
 for (const create of [createMemory, createFile, createSqlite, createLevel]) {

@@ -91,15 +91,16 @@ test('the stored times decide which command runs a file', async () => {
   assert.deepEqual(await listed('--list', '--long'), ['slow']);
 });
 
+function alsoEditTest(root: string): void {
+  commitAndChange(root);
+  writeFileSync(join(root, 'test/raft/edited.test.ts'), '// edited');
+}
+
 test('--check runs edited files, and the affected ones of up to 1 s', async () => {
   const seconds = Object.entries({ imports: 1, spawns: 1.1, other: 1, edited: 60 });
   const files = Object.fromEntries(seconds.map(([name]) => [`raft/${name}`, PASSES]));
   const times = Object.fromEntries(seconds.map(([name, s]) => [`test/raft/${name}.test.ts`, s]));
-  const prepare = (root: string): void => {
-    commitAndChange(root);
-    writeFileSync(join(root, 'test/raft/edited.test.ts'), '// edited');
-  };
-  const result = await run(files, { times, args: ['--check', '--list'], prepare });
+  const result = await run(files, { times, args: ['--check', '--list'], prepare: alsoEditTest });
   assert.deepEqual(namesIn(result), ['edited', 'imports']);
 });
 
