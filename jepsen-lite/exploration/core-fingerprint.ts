@@ -10,6 +10,8 @@ import type { Message } from '../../src/raft/index.ts';
 import type { Budget } from './budget.ts';
 
 const SETTINGS = [
+  'pace',
+  'slackTicks',
   'options',
   '$givenOptions',
   'id',

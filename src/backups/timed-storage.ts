@@ -1,6 +1,6 @@
 /** Calls a storage with deadlines, also one that hangs and ignores its signal. */
 import { Readable } from 'node:stream';
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, setSilenceTimer } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import { onAbort } from '../system/index.ts';
 import { catalogOf, type Catalog } from './catalog.ts';
@@ -104,7 +104,7 @@ export class TimedStorage {
     const progressed = (): void => {
       own.signal.throwIfAborted();
       cancel?.();
-      cancel = this.#environment.setTimer(limitMs, () =>
+      cancel = setSilenceTimer(this.#environment, limitMs, () =>
         own.abort(new HoldfastError('timeout', `no response in ${limitMs} ms`)),
       );
     };

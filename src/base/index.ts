@@ -62,3 +62,4 @@ export { SharedCall } from './shared-call.ts';
 export * from './growing-timeouts.ts';
 export * from './address-lists.ts';
 export * from './backup-status.ts';
+export { RESPONSE_ITERATIONS, setSilenceTimer, STALL_MS } from './silence-timer.ts';

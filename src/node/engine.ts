@@ -5,6 +5,7 @@ import type { Entry, LogIndex, NodeId, Raft, SnapshotMeta, Term } from '../raft/
 import { Applier } from './apply/applier.ts';
 import { Autopilot } from './autopilot/autopilot.ts';
 import { CampaignPermit } from './calls/campaign-permit.ts';
+import { Pace } from './members/pace.ts';
 import { ClusterClock } from './runtime/cluster-clock.ts';
 import { FirstUse } from './members/first-use.ts';
 import { ClusterLevel } from './members/cluster-level.ts';
@@ -89,6 +90,7 @@ export class Engine {
   readonly downtime: Downtime | undefined;
   readonly earlierRuns: ReplayTarget;
   readonly entryReader: EntryReader;
+  readonly pace: Pace;
   readonly proposals: Proposals;
   readonly delay: CommitDelay;
   readonly reads: Reads;
@@ -125,6 +127,7 @@ export class Engine {
     this.clock = this.#createClock();
     const isConnected = (id: NodeId): boolean => peers.connected(id) !== undefined;
     this.sender = this.#part(new PeerSender(transport, runtime, isConnected));
+    this.pace = new Pace(runtime, raft, peers, this.sender);
     this.writer = this.#part(this.#createWriter());
     this.permit = new CampaignPermit(raft);
     this.health = this.#part(new DiskHealth(runtime, raft, this.writer, this.permit));

@@ -72,6 +72,7 @@ export class Lifecycle {
       environment,
       instruments,
       stalls,
+      slackMs: () => (this.#progress.engine?.raft.slackTicks ?? 0) * followed.present.tickMs,
       clock,
       get settings() {
         return followed.present;

@@ -67,8 +67,17 @@ export class MainLoop {
     const isHeartbeat = message.type === 'heartbeatRequest' || message.type === 'heartbeatResponse';
     if (!isHeartbeat) this.#activeAt = this.#tickedAt;
     // An idle node has no other arrivals to batch this one with.
-    if (this.isIdle) this.#scheduler.run();
+    if (this.isIdle || this.#isHurried()) this.#scheduler.run();
     else this.#scheduler.schedule();
+  }
+
+  /**
+   * In an overloaded process, waiting for more arrivals makes a follower's put a third slower, and
+   * a leader's twice as slow. But a backlog must not be applied for 10 ms after each message.
+   */
+  #isHurried(): boolean {
+    const { context, applier } = this.#engine;
+    return context.runtime.stalls?.isOverloaded === true && !applier.hasWork;
   }
 
   get isIdle(): boolean {
@@ -132,9 +141,16 @@ export class MainLoop {
   run(): void {
     const now = this.#engine.context.runtime.environment.now();
     // Ticks come first: a lease may only be trusted once all elapsed time is counted.
-    this.#advanceTicks(now);
+    const elapsed = this.#advanceTicks(now);
+    if (elapsed === 'ticks') this.#tickParts(now);
     this.#scheduler.runCompletions();
     this.#drainInbox();
+    if (elapsed === 'stall') {
+      // What has arrived meanwhile comes before the deadlines: it may complete calls, and it shows
+      // that peers are alive.
+      this.#handleOutputAndApply();
+      this.#tickParts(now);
+    }
     this.#engine.lease.regain();
     this.#submitCalls(now);
     this.#handleOutputAndApply();
@@ -165,21 +181,24 @@ export class MainLoop {
     if (unfinished || hasCapacity) this.#scheduler.schedule();
   }
 
-  #advanceTicks(now: number): void {
-    const { raft, context } = this.#engine;
+  #advanceTicks(now: number): 'none' | 'ticks' | 'stall' {
+    const { raft, context, pace } = this.#engine;
     const { tickMs, electionTimeoutMs } = context.runtime.settings;
     const due = Math.floor((now - this.#tickedAt) / tickMs);
-    if (due <= 0) return;
+    if (due <= 0) return 'none';
     this.#tickedAt += due * tickMs;
     this.#engine.lease.ticked(due, this.#tickedAt);
-    const hasStalled = due > this.#maxSleepMs() / tickMs + 1;
-    // Cap the ticks made up after a stall: this many already expire every lease and timeout.
-    const maxTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
+    pace.update(now);
+    const stalledTicks = due - this.#maxSleepMs() / tickMs - 1;
+    // The timeouts allow for the usual stalls of a busy process.
+    const usualTicks = stalledTicks > 0 ? pace.usualStallTicks : 0;
+    // Cap the ticks made up after a stall: this many already expire every lease.
+    const maxTicks = 2 * Math.ceil(electionTimeoutMs / tickMs) + usualTicks;
     for (let i = Math.min(due, maxTicks); i > 0; i--) {
-      if (hasStalled) this.#markPeersAlive();
+      if (stalledTicks > usualTicks) this.#markPeersAlive();
       raft.tick();
     }
-    this.#tickParts(now);
+    return stalledTicks > 0 ? 'stall' : 'ticks';
   }
 
   #tickParts(now: number): void {
@@ -242,6 +261,8 @@ export class MainLoop {
       comparisons.received(message);
     } else if (message.type === 'relief') {
       repair.relief(message);
+    } else if (message.type === 'busy') {
+      this.#engine.pace.received(message);
     } else if (!peers.counts(message, peer)) {
       this.#ignored(message, "the sender's store id differs from that in the membership");
     } else {

@@ -95,6 +95,10 @@ class HoldfastNode implements CreatedNode {
     return this.#lifecycle.isIdle;
   }
 
+  get isOverloaded(): boolean {
+    return this.#lifecycle.engine?.context.runtime.stalls?.isOverloaded === true;
+  }
+
   get autopilot(): AutopilotCalls | undefined {
     const { engine, phase } = this.#lifecycle;
     return phase === 'running' ? engine?.autopilot : undefined;

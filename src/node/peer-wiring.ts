@@ -46,7 +46,7 @@ export class PeerWiring {
       position: () => positionOf(progress, recovered),
       pendingSkips: () => progress.engine?.skipSnapshot.pending,
     });
-    this.peers = new Peers(options, this.#self, membership);
+    this.peers = new Peers(options, this.#self, membership, context.runtime.slackMs);
     this.#admission = new PeerAdmission(options, this.#self, {
       membership,
       isLeader: () => progress.engine?.raft.role === 'leader',
@@ -75,6 +75,7 @@ export class PeerWiring {
       arriving: (peer) => {
         if (peers.isOfThisCluster(peer)) progress.mainLoop?.arriving(peer);
       },
+      slackMs: peers.slackMs,
       transferred: (direction, id, bytes) => runtime.instruments[direction].add(id, bytes),
       peerLost: (id) => {
         peers.lost(id);

@@ -114,3 +114,11 @@ export interface FollowerStatus {
   readonly recentlyActive: boolean;
   readonly learner: boolean;
 }
+
+/** How many ticks an iteration of a busy process's event loop takes; 0 if no process is busy. */
+export interface RaftPace {
+  /** The longest iteration of this node and its peers. */
+  readonly slowestTicks: number;
+  /** The longest iteration of this node and the quickest majority of the voters. */
+  readonly majorityTicks: number;
+}

@@ -1,4 +1,5 @@
 /** The mutable Raft state of one node. The other modules of this folder operate on it. */
+import { RESPONSE_ITERATIONS } from '../base/index.ts';
 import { ApplyDelay } from './apply-delay.ts';
 import { NO_INDEX } from './entry.ts';
 import { MembershipHistory } from './membership-history.ts';
@@ -21,7 +22,7 @@ import type {
   SnapshotMeta,
   Term,
 } from './types.ts';
-import type { RaftOptions } from './contract.ts';
+import type { RaftOptions, RaftPace } from './contract.ts';
 
 /**
  * Set when this node stepped down during a leadership transfer to `to`. The transfer has succeeded
@@ -48,6 +49,10 @@ interface Announced {
  * connection to its leader.
  */
 const MISSED_LEADER_TICKS = 3;
+/** How many iterations of busy processes may pass between two messages of a leader. */
+const HEARTBEAT_ITERATIONS = 4;
+/** After how many iterations of busy processes a pre-vote is repeated. */
+const PRE_VOTE_ITERATIONS = 2;
 
 export class Core {
   readonly id: NodeId;
@@ -96,6 +101,10 @@ export class Core {
    */
   snapshot: SnapshotMeta | undefined;
 
+  /** It prolongs only waits for messages. Leases and promises of votes never depend on it. */
+  pace: RaftPace = { slowestTicks: 0, majorityTicks: 0 };
+  /** The ticks that a response may take in addition at that pace. */
+  slackTicks = 0;
   tickCount = 0;
   electionElapsed = 0;
   electionTimeout = 0;
@@ -183,6 +192,28 @@ export class Core {
   #drawElectionTimeout(): void {
     const { electionTicks, random } = this.options;
     this.electionTimeout = electionTicks + Math.floor(random() * electionTicks);
+  }
+
+  setPace(pace: RaftPace): void {
+    this.pace = pace;
+    this.slackTicks = RESPONSE_ITERATIONS * pace.slowestTicks;
+  }
+
+  /** The silence after which a peer counts as unresponsive. */
+  get responseTicks(): number {
+    return this.options.electionTicks + this.slackTicks;
+  }
+
+  /** The value of `electionElapsed` at which this node campaigns. */
+  get campaignTicks(): number {
+    const { role, pace, electionTimeout } = this;
+    if (this.#missesLeader) return electionTimeout;
+    // A new election would void the votes that are on their way. A new pre-vote voids nothing.
+    if (role.type === 'preCandidate')
+      return electionTimeout + PRE_VOTE_ITERATIONS * pace.slowestTicks;
+    if (this.leader === undefined) return electionTimeout + this.slackTicks;
+    // A majority that is not busy replaces a busy leader, and then serves faster.
+    return electionTimeout + HEARTBEAT_ITERATIONS * pace.majorityTicks;
   }
 
   /** Records a message from the leader of the current term. */

@@ -71,7 +71,7 @@ function quorumContactTick(core: Core, role: LeaderRole): number {
  * may have been elected (thesis 6.2).
  */
 function hasQuorumContact(core: Core, role: LeaderRole): boolean {
-  return core.tickCount - quorumContactTick(core, role) < core.options.electionTicks;
+  return core.tickCount - quorumContactTick(core, role) < core.responseTicks;
 }
 
 export function tickLeader(core: Core, role: LeaderRole): void {
@@ -94,9 +94,9 @@ export function tickLeader(core: Core, role: LeaderRole): void {
 export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
   if (role.transfer !== undefined || role.retiring) return 1;
   for (const { state } of role.progress.values()) if (state.type === 'snapshot') return 1;
-  const { electionTicks, heartbeatTicks } = core.options;
+  const { heartbeatTicks } = core.options;
   const untilHeartbeat = role.lastHeartbeatTick + heartbeatTicks - core.tickCount;
-  const untilContactLost = quorumContactTick(core, role) + electionTicks - core.tickCount;
+  const untilContactLost = quorumContactTick(core, role) + core.responseTicks - core.tickCount;
   return Math.max(1, Math.min(untilHeartbeat, untilContactLost));
 }
 
@@ -107,9 +107,9 @@ export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
 function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   const { state } = progress;
   if (state.type !== 'snapshot') return;
-  const { electionTicks, heartbeatTicks } = core.options;
+  const { heartbeatTicks } = core.options;
   const elapsed = core.tickCount - state.stepTick;
-  const isLate = state.step === 'waiting' && elapsed >= state.backoff * electionTicks;
+  const isLate = state.step === 'waiting' && elapsed >= state.backoff * core.responseTicks;
   if (!isLate && (state.step !== 'resting' || elapsed < heartbeatTicks)) return;
   if (isLate) state.backoff = Math.min(2 * state.backoff, MAX_RESEND_BACKOFF);
   state.step = 'idle';

@@ -49,7 +49,7 @@ import type {
   Term,
   TransferResult,
 } from './types.ts';
-import type { RaftOptions, RaftStatus } from './contract.ts';
+import type { RaftOptions, RaftStatus, RaftPace } from './contract.ts';
 
 /**
  * The Raft algorithm for one node. Every method returns at once, and `takeOutput` returns the
@@ -339,6 +339,16 @@ export class Raft {
   compact(index: LogIndex): void {
     compact(this.#core, index);
     this.#checker?.check();
+  }
+
+  /** Reports how busy the processes are, which prolongs every wait for a peer's message. */
+  setPace(pace: RaftPace): void {
+    this.#core.setPace(pace);
+  }
+
+  /** The ticks that a response may take in addition, because processes are busy. */
+  get slackTicks(): number {
+    return this.#core.slackTicks;
   }
 
   /** Reports that part of a long message from this peer has arrived, so the peer is alive. */

@@ -189,7 +189,7 @@ export function repeatForwardedRead(core: Core, role: FollowerRole): void {
   const { leader, forwardedReads } = role;
   if (leader === undefined || forwardedReads.size === 0) return;
   const [context, sentTick] = [...forwardedReads].at(-1)!;
-  if (core.tickCount - sentTick < core.options.electionTicks) return;
+  if (core.tickCount - sentTick < core.responseTicks) return;
   forwardRead(core, role, leader, context);
 }
 

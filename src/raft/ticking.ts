@@ -29,6 +29,7 @@ export function tick(core: Core): void {
   }
   if (!isAlone(core)) {
     if (core.electionElapsed < core.electionTimeout || isBoundByFormerSettings(core)) return;
+    if (core.electionElapsed < core.campaignTicks) return;
     if (yields(core)) {
       timeOutWithoutCampaign(core);
       return;

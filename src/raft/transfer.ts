@@ -54,7 +54,7 @@ export function expireTransfer(core: Core, role: LeaderRole): void {
   const { transfer } = role;
   if (transfer === undefined) return;
   if (core.snapshotUse.holdsLeadership) transfer.startTick = core.tickCount;
-  const expired = core.tickCount - transfer.startTick >= core.options.electionTicks;
+  const expired = core.tickCount - transfer.startTick >= core.responseTicks;
   if (expired || !core.membership.voters.includes(transfer.to)) abortTransfer(core, role);
 }
 
@@ -86,7 +86,7 @@ export function settleHandover(core: Core): void {
 export function expireHandover(core: Core): void {
   const { handover } = core;
   if (handover === undefined) return;
-  if (core.tickCount - handover.startTick < 2 * core.options.electionTicks) return;
+  if (core.tickCount - handover.startTick < 2 * core.responseTicks) return;
   core.handover = undefined;
   core.out.events.push({ type: 'transferEnded', to: handover.to, completed: false });
 }
@@ -97,7 +97,7 @@ export function bestSuccessor(core: Core, role: LeaderRole): NodeId | undefined 
   for (const id of core.membership.voters) {
     const progress = role.progress.get(id);
     if (progress === undefined) continue;
-    if (core.tickCount - progress.lastReplyTick >= core.options.electionTicks) continue;
+    if (core.tickCount - progress.lastReplyTick >= core.responseTicks) continue;
     if (best === undefined || isSooner(core, progress, role.progress.get(best)!)) best = id;
   }
   return best;

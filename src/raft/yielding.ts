@@ -54,7 +54,7 @@ export function waitForCommit({ role }: Core): void {
 
 /** Whether a state machine lacks entries that were committed an election timeout ago. */
 export function isLate(core: Core, delay: ApplyDelay): boolean {
-  return delay.ticks(core.tickCount) > core.options.electionTicks;
+  return delay.ticks(core.tickCount) > core.responseTicks;
 }
 
 /**

@@ -98,7 +98,7 @@ export class RegistryService {
         Math.min(limits.maxFrameBytes, FIRST_MAX_FRAME_BYTES) - MESSAGE_OVERHEAD_BYTES,
       markEveryRevisions: limits.watchMarkRevisions,
     });
-    this.#requests = new RequestLog(options.environment, options.node.clock, limits);
+    this.#requests = new RequestLog(options.environment, options.node, limits);
     this.#queueWarnings = new QueueWarnings(options.environment);
     this.#writes = new PacedWrites(() => options.environment.now());
     this.#leaderAddress = options.node.status().leaderAddress ?? '';

@@ -192,13 +192,23 @@ export interface ReliefMessage {
   readonly isOffer: boolean;
 }
 
+/** A busy node sends this to all peers, several times a second. Releases before 0.8.0 ignore it. */
+export interface BusyMessage {
+  readonly type: 'busy';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  /** How long an iteration of the sender's event loop takes. */
+  readonly iterationMs: number;
+}
+
 export type PeerMessage =
   | Message
   | ForwardRequest
   | ForwardResponse
   | StateHash
   | StateDetail
-  | ReliefMessage;
+  | ReliefMessage
+  | BusyMessage;
 
 export interface TransportHandlers {
   /** Returns this node's identity, as sent to the peer `listener`. Called for every connection. */
@@ -225,6 +235,8 @@ export interface TransportHandlers {
    * an acknowledgement.
    */
   arriving?(peer: PeerIdentity): void;
+  /** Returns the time that a response may take in addition, because processes are busy. */
+  slackMs?(): number;
   /** Reports the size of a message that was sent to a peer or received from it. */
   transferred?(direction: 'sentBytes' | 'receivedBytes', peer: NodeId, bytes: number): void;
   /**

@@ -342,6 +342,15 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       return { type: 'relief', from, to, index, isOffer: reader.boolean() };
     },
   },
+  busy: {
+    kind: 18,
+    write(writer, { iterationMs }) {
+      writer.varint(iterationMs);
+    },
+    read(reader, { from, to }) {
+      return { type: 'busy', from, to, iterationMs: reader.varint() };
+    },
+  },
 };
 
 type ForwardError = Extract<ForwardResponse['result'], { type: 'error' }>;

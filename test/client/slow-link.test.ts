@@ -65,7 +65,7 @@ test('[API-520] a watch is sent large values over a slow link', async () => {
 });
 
 test('[API-522] a long command has all of its time, a short one may be sent again', async () => {
-  const { time, cluster, registry } = harness();
+  const { time, cluster, registry } = harness({ endpoints: ['b:1', 'c:1'], followLeader: false });
   await time.until(registry.put('k', '1'));
   const given: number[] = [];
   cluster.fateOf = (request) => {

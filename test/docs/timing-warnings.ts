@@ -1,5 +1,11 @@
 /** Warnings that say that the machine is busy, which a test cannot rule out. */
-const CAUSES = 'slow disk:|a durable write took|the state machine took|the event loop was blocked';
+const CAUSES = [
+  'slow disk:',
+  'a durable write took',
+  'the state machine took',
+  'the event loop was blocked',
+  'this process is overloaded:',
+].join('|');
 const TIMING = new RegExp(`^holdfast: warn: (?:node \\S+ )?(?:${CAUSES}) `);
 const HINT = /^holdfast: the option `log` /;
 

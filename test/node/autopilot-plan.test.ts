@@ -210,3 +210,19 @@ test('[REPLICA-122] a stopping voter on a persistent store keeps a vote that nob
   const unwell = replica('v2', { state: 'quiet' });
   assert.deepEqual(excused(PERSISTENT, replica('v1'), unwell, leaving('v3')), []);
 });
+
+const silent = (id: string, isConnected = false) => replica(id, { state: 'dead', isConnected });
+
+test('[BUSY-3] silence never removes a majority', () => {
+  for (const policy of [EPHEMERAL, PERSISTENT]) {
+    assert.equal(votersOf(policy, 'v1', silent('v2'), silent('v3')), 'v1,v2,v3');
+    assert.equal(votersOf(policy, 'v1', silent('v2'), silent('v3'), 's1', 's2'), 'v1,v2,v3');
+    assert.equal(votersOf(policy, 'v1', silent('v2')), 'v1,v2');
+  }
+});
+
+test('[BUSY-3] a silent voter that is connected gives way only to a successor', () => {
+  assert.equal(votersOf(EPHEMERAL, 'v1', 'v2', silent('v3', true)), 'v1,v2,v3');
+  assert.equal(votersOf(EPHEMERAL, 'v1', 'v2', silent('v3', true), 's1'), 's1,v1,v2');
+  assert.equal(votersOf(EPHEMERAL, 'v1', 'v2', silent('v3')), 'v1,v2');
+});

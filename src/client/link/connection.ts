@@ -1,4 +1,4 @@
-import { IdTable } from '../../base/index.ts';
+import { IdTable, setSilenceTimer } from '../../base/index.ts';
 import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RejectionCode } from './link.ts';
@@ -22,6 +22,8 @@ export interface ConnectionEvents {
   /** Called once, before `lost` is called on the pending exchanges. */
   closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
   leader(address: string, connection: Connection): void;
+  /** Called when the node reports that it no longer leads. */
+  deposed?(connection: Connection): void;
   /** Called when the node reports the addresses of the cluster's voters. */
   members?(addresses: readonly string[], connection: Connection): void;
   arrival(): void;
@@ -34,11 +36,6 @@ export interface ConnectionEvents {
   silent?(connection: Connection): void;
 }
 
-/**
- * If the connect timer takes more than this multiple of its delay to fire, this process was
- * stalled. The timer is then restarted instead of blaming the node.
- */
-const STALLED = 1.5;
 const HANDSHAKE_FACTOR = 3;
 /** TCP takes one round trip, and TLS, the hello and a login take five more. This is twice that. */
 const HANDSHAKE_TRIPS = 12;
@@ -142,13 +139,10 @@ export class Connection {
    */
   #awaitOpening(leftMs: number, totalMs: number): void {
     const { environment } = this.#options;
-    const begunAt = environment.now();
-    this.#cancelConnectTimer = environment.setTimer(leftMs, () => {
+    this.#cancelConnectTimer = setSilenceTimer(environment, leftMs, () => {
       const responseTimeoutMs = this.#responseTimeoutMs;
       if (this.#reachedAtMs !== undefined && totalMs < responseTimeoutMs) {
         this.#awaitOpening(responseTimeoutMs - totalMs, responseTimeoutMs);
-      } else if (environment.now() - begunAt > leftMs * STALLED) {
-        this.#awaitOpening(leftMs, totalMs);
       } else this.#end(`no response within ${totalMs} ms${this.slowStep()}`, undefined);
     });
   }
@@ -168,6 +162,11 @@ export class Connection {
 
   get direct(): Channel['direct'] {
     return this.isOpen ? this.#channel?.direct : undefined;
+  }
+
+  /** Whether the node last reported that it is the leader itself. */
+  get isToLeader(): boolean {
+    return this.leader === this.address;
   }
 
   /** Whether the node has not responded to a ping in time. */
@@ -254,7 +253,9 @@ export class Connection {
     this.#options.events.arrival();
     this.#silence.noteActivity();
     if (response.type === 'leader') {
+      const wasToLeader = this.isToLeader;
       this.leader = response.address;
+      if (wasToLeader && !this.isToLeader) this.#options.events.deposed?.(this);
       this.voters = response.members?.length ?? this.voters;
       this.level = response.level ?? this.level;
       this.revision = response.revision ?? this.revision;

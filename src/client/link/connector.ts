@@ -37,6 +37,8 @@ export interface ConnectorEvents {
   unreachable(): void;
   /** Called when the main connection's node reports that it knows no leader. */
   leaderless?(): void;
+  /** Called when a connection's node reports that it no longer leads. */
+  deposed?(connection: Connection): void;
   arrival(): void;
   /** Called while the transfer of a large value delays the other responses on the connection. */
   slow(connection: Connection): void;
@@ -387,6 +389,7 @@ export class Connector {
       const isUsed = this.#options.followLeader && this.#main === connection;
       if (isUsed) this.#options.endpoints.learn(addresses, connection.address);
     },
+    deposed: (connection) => this.#options.events.deposed?.(connection),
     arrival: () => this.#options.events.arrival(),
     slow: (connection) => this.#options.events.slow(connection),
     silent: (connection) => this.#silent(connection),

@@ -31,6 +31,8 @@ export class IdleTimer {
   /** Whether any bytes have arrived since the last check. */
   #hasReceived = false;
   #silentChecks = 0;
+  /** How many checks in a row have run late. */
+  #lateChecks = 0;
   #checksWithoutResponse = 0;
 
   /** @param silenceMs 0 turns all checks off */
@@ -82,15 +84,16 @@ export class IdleTimer {
     const hasReceived = this.#hasReceived;
     this.#checkLater();
     this.#checksWithoutResponse++;
+    this.#lateChecks = lateMs > this.#silenceMs / 2 ? this.#lateChecks + 1 : 0;
     if (hasReceived) {
       if (this.#checksWithoutResponse <= CHECKS) return;
       this.#checksWithoutResponse = 0;
       this.#events.slow();
       return;
     }
-    // A late timer means that this process was stalled, so the check does not count. A response may
-    // be waiting unread, since Node.js runs I/O after timers.
-    if (lateMs > this.#silenceMs / 2) return;
+    // After a stall of this process a response may be waiting unread, since Node.js runs I/O after
+    // timers. A process that is late again has read its sockets in between.
+    if (this.#lateChecks === 1) return;
     this.#silentChecks++;
     if (this.#silentChecks === 1) this.#events.ping();
     else if (this.#silentChecks * this.#silenceMs < CHECKS * this.deadMs) this.#events.silent();

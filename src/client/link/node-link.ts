@@ -121,6 +121,7 @@ export class NodeLink {
 
   readonly #host: CallHost = {
     now: () => this.#environment.now(),
+    setTimer: (delayMs, callback) => this.#environment.setTimer(delayMs, callback),
     attemptTimeoutMs: (call) => Math.max(1, call.deadlineMs - this.#environment.now()),
     again: (call) => call.fail(call.lastRejection!),
     rejected: () => undefined,

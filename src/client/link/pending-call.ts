@@ -10,8 +10,9 @@ import { attemptOf, type CallOutcome, type LinkCall } from './link.ts';
 /** The methods of a link that a `PendingCall` uses. */
 export interface CallHost {
   now(): number;
+  setTimer(delayMs: number, callback: () => void): () => void;
   /** Returns the timeout in ms that is sent to the node with one attempt. */
-  attemptTimeoutMs(call: PendingCall): number;
+  attemptTimeoutMs(call: PendingCall, connection: Connection, sentAtMs: number): number;
   /**
    * Retries the call. With `pause` it waits first: `pauseMs` if the node sent a retry-after time,
    * otherwise a backoff. The retry uses whichever connection is current by then.
@@ -56,7 +57,8 @@ export class PendingCall implements Exchange, Expiring {
   #possibleAttempts = 0;
   /** The last rejection, which becomes the cause of the call's error. */
   lastRejection: HoldfastError | undefined = undefined;
-  #cancelPause: (() => void) | undefined = undefined;
+  /** Cancels the timer of a pause, or of a shortened attempt. */
+  #cancelTimer: (() => void) | undefined = undefined;
   #done = false;
 
   constructor(call: LinkCall, deadlineMs: number, host: CallHost, outcome: CallOutcome) {
@@ -78,7 +80,7 @@ export class PendingCall implements Exchange, Expiring {
     this.#possibleAttempts++;
     this.#sentAtMs = this.#host.now();
     const request = this.call.renewed?.() ?? this.call.request;
-    return attemptOf(request, id, this.#host.attemptTimeoutMs(this));
+    return attemptOf(request, id, this.#host.attemptTimeoutMs(this, connection, this.#sentAtMs));
   }
 
   /** Withdraws the call from this connection. Returns false if it was not pending there. */
@@ -89,12 +91,28 @@ export class PendingCall implements Exchange, Expiring {
     return true;
   }
 
+  /** Ends the attempt when it would have timed out, had it been sent to a follower. */
+  shorten(connection: Connection): void {
+    const id = this.#id;
+    const timeoutMs = this.#host.attemptTimeoutMs(this, connection, this.#sentAtMs);
+    const leftMs = Math.max(0, this.#sentAtMs + timeoutMs - this.#host.now());
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.#host.setTimer(leftMs, () => {
+      if (this.#id !== id || connection.isToLeader || !this.leave(connection)) return;
+      const text = `${connection.nodeId} stopped being the leader before it responded`;
+      const error = new HoldfastError('no-leader', text, { outcome: 'unknown' });
+      this.#host.rejected(connection, error);
+      this.#rejected(error);
+    });
+  }
+
   pausing(cancel: () => void): void {
-    this.#cancelPause = cancel;
+    this.#cancelTimer?.();
+    this.#cancelTimer = cancel;
   }
 
   pauseEnded(): void {
-    this.#cancelPause = undefined;
+    this.#cancelTimer = undefined;
   }
 
   response(response: Response): void {
@@ -172,7 +190,7 @@ export class PendingCall implements Exchange, Expiring {
   #end(): void {
     this.#done = true;
     this.#ignoreAbort?.();
-    this.#cancelPause?.();
+    this.#cancelTimer?.();
     this.#connection?.forget(this.#id);
     this.#connection = undefined;
     this.#host.settled(this);

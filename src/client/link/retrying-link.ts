@@ -7,11 +7,13 @@ import {
   lineageOf,
   type Backoff,
   type Consistency,
+  recoveryIn,
 } from '../../base/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
 import type { OwnEndpointOptions, OwnNode } from './own-endpoint.ts';
 import { OwnFollower } from './own-follower.ts';
 import { timeoutError } from './timeout-error.ts';
+import { attemptTimeoutMs, mayMoveEarly } from './attempt-timeout.ts';
 import { areCallsObserved, observed } from './call-events.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
@@ -59,17 +61,6 @@ export interface RetryingLinkOptions extends Pick<OwnEndpointOptions, 'program'>
 }
 
 const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };
-/**
- * The fraction of a call's remaining time that the node gets as its timeout. The margin lets the
- * node's error, which is more informative than a local timeout, arrive before the deadline.
- */
-const ATTEMPT_SHARE = 0.9;
-/**
- * While there are other endpoints to try, an attempt of an idempotent call times out after a third
- * of the remaining time, but not sooner than this unless the call's deadline is near.
- */
-const MIN_ATTEMPT_MS = 1_000;
-const LONG_COMMAND_BYTES = 64 * 1024;
 const REJECTIONS_BEFORE_MOVING = 2;
 /**
  * Minimum wait after which a call without a response counts towards failing over to another node. A
@@ -116,6 +107,7 @@ export class RetryingLink implements Link {
       events: {
         ready: (connection) => this.#ready(connection),
         leaderless: () => this.#detour?.observe(),
+        deposed: (connection) => this.#shortenAttempts(connection),
         unreachable: () => this.#unreachable(),
         arrival: () => this.#check(),
         slow: (connection) => this.#divertRenewals(connection),
@@ -305,6 +297,15 @@ export class RetryingLink implements Link {
     }
   }
 
+  /** A deposed leader may be cut off, so its calls must leave time for another node. */
+  #shortenAttempts(connection: Connection): void {
+    if (!this.#endpoints.hasSeveral) return;
+    for (const exchange of connection.exchanges()) {
+      if (exchange instanceof PendingCall && mayMoveEarly(exchange.call))
+        exchange.shorten(connection);
+    }
+  }
+
   /**
    * Moves pending session renewals to a second connection to the same node. Queued behind a large
    * value, they could arrive after their sessions have expired.
@@ -365,7 +366,8 @@ export class RetryingLink implements Link {
   #restored(clusterId: string): void {
     this.#connector.level = 0;
     const source = isRecovered(clusterId) ? 'a surviving replica' : 'a backup';
-    const isEmpty = lineageOf(clusterId).ancestors.length === 0;
+    const hasLostAll = recoveryIn(clusterId).recovery?.keptRevision === 0;
+    const isEmpty = hasLostAll || lineageOf(clusterId).ancestors.length === 0;
     const how = isEmpty ? 'has begun again without data' : `was restored from ${source}`;
     const news = `the cluster ${how}, as ${clusterId}`;
     const text = `${news}: it may not include this write, so read before you repeat the write`;
@@ -392,7 +394,9 @@ export class RetryingLink implements Link {
 
   readonly #host: CallHost = {
     now: () => this.#options.environment.now(),
-    attemptTimeoutMs: (call) => this.#attemptTimeoutMs(call),
+    setTimer: (delayMs, callback) => this.#options.environment.setTimer(delayMs, callback),
+    attemptTimeoutMs: (call, connection, sentAtMs) =>
+      attemptTimeoutMs(call, sentAtMs, !connection.isToLeader && this.#endpoints.hasSeveral),
     again: (call, pause, pauseMs) => this.#again(call, pause, pauseMs),
     rejected: (connection, error) => {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
@@ -431,15 +435,6 @@ export class RetryingLink implements Link {
     this.#connector.failOver(connection);
   }
 
-  #attemptTimeoutMs(call: PendingCall): number {
-    const leftMs = call.deadlineMs - this.#options.environment.now();
-    const elsewhere =
-      this.#endpoints.hasSeveral && call.call.repeatable && !isLong(call.call.request);
-    const share = leftMs * ATTEMPT_SHARE;
-    const ms = elsewhere ? Math.min(share, Math.max(MIN_ATTEMPT_MS, leftMs / 3)) : share;
-    return Math.max(1, Math.floor(ms));
-  }
-
   #again(call: PendingCall, pause: boolean, pauseMs?: number): void {
     if (this.#closed) {
       call.fail(this.#closedError());
@@ -463,14 +458,6 @@ export class RetryingLink implements Link {
   #closedError(): HoldfastError {
     return new HoldfastError('closed', `this registry is closed: ${this.#closedReason}`);
   }
-}
-
-/**
- * Whether a request is a write too large to retry on another node before its full timeout. On a
- * slow network, sending it again would be costly.
- */
-function isLong(request: LinkCall['request']): boolean {
-  return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
 }
 
 function earliestStart(earliestMs: number, { deadlineMs, call }: PendingCall): number {

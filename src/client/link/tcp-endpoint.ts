@@ -3,7 +3,12 @@
  * the right cluster, then carries requests and responses.
  */
 import { isIP, type Socket } from 'node:net';
-import { type ErrorCode, MalformedBytesError, NEWEST_LEVEL } from '../../base/index.ts';
+import {
+  type ErrorCode,
+  MalformedBytesError,
+  NEWEST_LEVEL,
+  setSilenceTimer,
+} from '../../base/index.ts';
 import {
   type Channel,
   decodeResponse,
@@ -183,7 +188,7 @@ class TcpEndpoint implements Channel {
       newestLevel: NEWEST_LEVEL,
     };
     const payload = encodeClientHello(hello, version);
-    const setTimer = environment.setTimer.bind(environment);
+    const setTimer = setSilenceTimer.bind(undefined, environment);
     const handshake = { timeoutMs: connectTimeoutMs, setTimer };
     const offer = { streamKind: 'client', version, payload } as const;
     offerHello(socket, offer, handshake, (result) => {

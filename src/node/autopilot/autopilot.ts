@@ -78,7 +78,7 @@ export class Autopilot implements AutopilotCalls {
         (id) => this.#peers.connected(id) !== undefined,
         this.#options.settings?.electionTimeoutMs,
       ),
-      planFromMs: nowMs + COLLECT_MS,
+      planFromMs: nowMs + COLLECT_MS + this.#peers.slackMs(),
       transferFromMs: 0,
       tickedAtMs: nowMs - PLAN_EVERY_MS,
       replicas: [],
@@ -140,11 +140,12 @@ export class Autopilot implements AutopilotCalls {
   tick(nowMs: number): void {
     const leadership = this.#leadership();
     if (leadership === undefined || nowMs - leadership.tickedAtMs < PLAN_EVERY_MS) return;
-    const hasStalled = nowMs - leadership.tickedAtMs > STALL_MS;
+    const slackMs = this.#peers.slackMs();
+    const hasStalled = nowMs - leadership.tickedAtMs > STALL_MS + slackMs;
     leadership.tickedAtMs = nowMs;
     if (hasStalled) leadership.planFromMs = nowMs + COLLECT_MS;
     const status = this.#raft.status();
-    leadership.replicas = leadership.roster.update(status, nowMs);
+    leadership.replicas = leadership.roster.update(status, nowMs, slackMs);
     leadership.plan = undefined;
     if (nowMs < leadership.planFromMs) return;
     const { membership, membershipIndex, commitIndex } = status;
@@ -187,7 +188,7 @@ export class Autopilot implements AutopilotCalls {
     const staying = voters.filter(({ state, isFilled }) => state === 'up' && isFilled);
     const isLeaving = voters.some(({ id, state }) => id === this.#options.id && state !== 'up');
     if (!isLeaving || staying[0] === undefined || nowMs < leadership.transferFromMs) return;
-    leadership.transferFromMs = nowMs + TRANSFER_AGAIN_MS;
+    leadership.transferFromMs = nowMs + TRANSFER_AGAIN_MS + this.#peers.slackMs();
     this.#raft.transfer(staying[0].id);
   }
 

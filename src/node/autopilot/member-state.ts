@@ -9,6 +9,8 @@ const QUIET_MS = 3_000;
  * disks, and each missing copy puts the data at risk.
  */
 const DEAD_MS = 10_000;
+/** A new member needs the time of this many responses to learn of its role, start and connect. */
+const JOIN_RESPONSES = 4;
 
 export interface SilenceLimits {
   readonly quietMs: number;
@@ -33,10 +35,10 @@ export interface MemberFacts {
   readonly isAddressTaken: boolean;
 }
 
-export function silenceLimits(electionTimeoutMs: number): SilenceLimits {
+export function silenceLimits(electionTimeoutMs: number, slackMs: number = 0): SilenceLimits {
   return {
-    quietMs: Math.max(QUIET_MS, 2 * electionTimeoutMs),
-    deadMs: Math.max(DEAD_MS, 4 * electionTimeoutMs),
+    quietMs: Math.max(QUIET_MS, 2 * electionTimeoutMs) + JOIN_RESPONSES * slackMs,
+    deadMs: Math.max(DEAD_MS, 4 * electionTimeoutMs) + JOIN_RESPONSES * slackMs,
   };
 }
 

@@ -31,6 +31,8 @@ export interface Candidate {
   readonly readyMs: number;
   /** The member has made no offer, as a node with fixed peers. Such a node ends once removed. */
   readonly isFixed?: boolean;
+  /** The member is connected and has reported no fault, so only its silence speaks against it. */
+  readonly isConnected?: boolean;
 }
 
 export interface Plan {
@@ -56,9 +58,27 @@ type Seniors = (replica: Candidate) => number;
 
 /**
  * Returns the next membership. It is safe to reach from the current one in one joint change.
- * Standbys are Raft's learners.
+ * Standbys are Raft's learners. Silence is only a suspicion: it never removes a majority, and a
+ * silent voter that is still connected gives way only to a successor.
  */
-export function plan(replicas: readonly Candidate[], given: Policy): Plan {
+export function plan(replicas: readonly Candidate[], policy: Policy): Plan {
+  const voters = replicas.filter(({ role }) => role === 'voter');
+  const dead = voters.filter(({ state }) => state === 'dead');
+  const keeping = (kept: readonly Candidate[]): Plan => {
+    const doubted = replicas.map((one): Candidate =>
+      kept.includes(one) ? { ...one, state: 'quiet' } : one,
+    );
+    return planAsAssessed(doubted, policy);
+  };
+  // Such a removal could commit only with the help of the removed, which would then be alive.
+  if (2 * dead.length >= voters.length) return keeping(dead);
+  const next = planAsAssessed(replicas, policy);
+  const shrinks = next.voters.length < Math.min(policy.voters, voters.length);
+  return shrinks ? keeping(dead.filter(({ isConnected }) => isConnected)) : next;
+}
+
+/** Plans as if each replica's state were certain. */
+function planAsAssessed(replicas: readonly Candidate[], given: Policy): Plan {
   const present = replicas.filter(({ role }) => role === 'voter');
   const wantedVoters = Math.max(given.voters, present.some(mustStay) ? present.length : 0);
   const policy = { ...given, voters: wantedVoters };

@@ -29,9 +29,11 @@ export class Roster {
   /** When each member last responded to Raft, or became known to this leader. */
   readonly #respondedAt = new Map<NodeId, number>();
   readonly #excludedUntil = new Map<NodeId, number>();
-  readonly #limits: SilenceLimits;
+  readonly #electionTimeoutMs: number;
+  #limits: SilenceLimits;
 
   constructor(isConnected: (id: NodeId) => boolean, electionTimeoutMs: number = 0) {
+    this.#electionTimeoutMs = electionTimeoutMs;
     this.#limits = silenceLimits(electionTimeoutMs);
     this.#isConnected = isConnected;
   }
@@ -55,8 +57,12 @@ export class Roster {
     return this.#excludedUntil.has(id as NodeId);
   }
 
-  /** Drops stale records, and returns the members and the spares. */
-  update(raft: RaftStatus, nowMs: number): Candidate[] {
+  /**
+   * Drops stale records, and returns the members and the spares.
+   * @param slackMs see `Runtime.slackMs`
+   */
+  update(raft: RaftStatus, nowMs: number, slackMs: number = 0): Candidate[] {
+    this.#limits = silenceLimits(this.#electionTimeoutMs, slackMs);
     const { members } = raft.membership;
     const isMember = (id: NodeId): boolean => Object.hasOwn(members, id);
     const newestAt = new Map<string, Received>();
@@ -124,7 +130,7 @@ export class Roster {
     raft: RaftStatus,
     id: NodeId,
     facts: MemberFacts,
-  ): Pick<Candidate, 'role' | 'state' | 'isFilled'> {
+  ): Pick<Candidate, 'role' | 'state' | 'isFilled' | 'isConnected'> {
     const member = raft.membership.members[id]!;
     const isReplicating = raft.progress[id]?.state === 'replicate' && hasStore(member);
     const holdsLog = id === raft.id || isReplicating;
@@ -133,6 +139,7 @@ export class Roster {
       role: facts.role,
       state: stateOf(facts, this.#limits),
       isFilled: facts.responds && holdsLog && reportsFilled && member.standsDown !== true,
+      isConnected: facts.isConnected && !facts.hasStoreFailed,
     };
   }
 

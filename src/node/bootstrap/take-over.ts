@@ -81,7 +81,8 @@ export async function beginSuccessor(
   await store.write({ compactThrough: index });
   const hold = `Locks and jobs wait ${Math.ceil(holdMs / 1_000)} s for their former holders to end`;
   const known = 'those known to be taken wait up to their own TTL';
-  environment.log('warn', `${recoveryNote(recovery, date)}. ${hold}; ${known}`);
+  const level = revision === 0 ? 'error' : 'warn';
+  environment.log(level, `${recoveryNote(recovery, date)}. ${hold}; ${known}`);
 }
 
 /** Keeps the level, the versions and the settings of a membership. */

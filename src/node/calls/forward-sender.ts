@@ -6,7 +6,7 @@ import { CommittedCommands } from './committed-commands.ts';
 import { decodeResults, encodeWork, firstIdOfIncarnation } from './forward-codec.ts';
 import type { SlotResult } from './forward-codec.ts';
 import type { CallResult } from '../runtime/contract.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
 import type { CallTiming } from '../runtime/call-timing.ts';
 import { settleMeasured, failure, unknownOutcome } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
@@ -143,13 +143,12 @@ export class ForwardSender {
    * slow link.
    */
   tick(now: number): void {
-    const { electionTimeoutMs } = this.#runtime.settings;
     let oldestIndex = Infinity;
     for (const outstanding of this.#outstanding.values()) {
       const { sentAt, remaining, waiters, to, term, request } = outstanding;
       oldestIndex = Math.min(oldestIndex, outstanding.afterIndex);
       const sendingMs = request.payload.length / SLOWEST_LINK_BYTES_PER_MS;
-      if (now - sentAt < electionTimeoutMs + sendingMs) continue;
+      if (now - sentAt < responseTimeoutMs(this.#runtime) + sendingMs) continue;
       const silent = remaining === waiters.length;
       if (!silent || this.#options.leader() !== to || this.#options.term() !== term) continue;
       outstanding.sentAt = now;

@@ -5,7 +5,7 @@
 import type { NodeId, Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
 import type { CallResult } from '../runtime/contract.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
 import { failure, tooManyPending } from '../runtime/waiter.ts';
 import type { ResultBatch, UnavailableResult } from '../runtime/waiter.ts';
 import type { ForwardedWork } from './forward-codec.ts';
@@ -59,8 +59,7 @@ export class LeaderCalls {
       leader: () => raft.leader,
       settledIndex: () =>
         raft.termAt(raft.lastIndex) === raft.term ? raft.lastIndex : raft.commitIndex,
-      isSilent: (peer) =>
-        options.silentMs(peer) >= SILENT_SHARE * runtime.settings.electionTimeoutMs,
+      isSilent: (peer) => options.silentMs(peer) >= SILENT_SHARE * responseTimeoutMs(runtime),
       unasked,
       unavailable,
       retry: (kind, waiters) => this.queues[kind].retry(waiters),

@@ -4,7 +4,7 @@ import type { Raft } from '../../raft/index.ts';
 import type { CampaignPermit } from '../calls/campaign-permit.ts';
 import { DiskLatency } from './disk-latency.ts';
 import type { DiskWriter } from './disk-writer.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
 
 const RETRIES = 'The node retries by itself: check the disk and its free space';
 const AVOIDS_LEADING = 'This node avoids leading until its disk is fast again: check the disk';
@@ -130,7 +130,7 @@ export class DiskHealth {
     if (successor === undefined || this.#raft.transfer(successor).type !== 'started') {
       this.#dropLeadership();
     } else {
-      this.#handoverUntil = now + this.#runtime.settings.electionTimeoutMs;
+      this.#handoverUntil = now + responseTimeoutMs(this.#runtime);
     }
   }
 

@@ -78,6 +78,7 @@ export class KnownPositions {
       case 'stateHash':
       case 'stateDetail':
       case 'relief':
+      case 'busy':
         return;
       default:
         unreachable(message);

@@ -2,7 +2,7 @@
 import { memberAt, votersRemain } from '../../base/index.ts';
 import { isMember, majority, memberOf } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';
 
 /**
@@ -138,9 +138,11 @@ export class MissingMembers {
     const { voters } = this.#raft.membership;
     const present = voters.filter((voter) => !this.#absent.has(voter)).length;
     const spare = present - majority(voters.length);
+    const reachable = `${present} of ${voters.length} voters are reachable`;
+    if (spare < 0) return `${reachable}, which is no quorum`;
     const next =
       spare > 0 ? `${spare} more may fail` : 'if one more fails, the cluster loses its quorum';
-    return `${present} of ${voters.length} voters are reachable, and ${next}`;
+    return `${reachable}, and ${next}`;
   }
 
   /**
@@ -148,14 +150,14 @@ export class MissingMembers {
    * for its vote, so a long silence means that none can.
    */
   #watchSelf(): void {
-    const { id, environment, settings } = this.#runtime;
+    const { id, environment } = this.#runtime;
     const { leader, membership } = this.#raft;
     const wasIsolated = this.#isIsolated;
     const silentPeersMs = Math.min(this.#peers.silentPeersMs, environment.now() - this.#begunMs);
     this.#isIsolated =
       leader === undefined &&
       membership.voters.includes(id) &&
-      silentPeersMs > ISOLATED_TIMEOUTS * settings.electionTimeoutMs;
+      silentPeersMs > ISOLATED_TIMEOUTS * responseTimeoutMs(this.#runtime);
     if (this.#isIsolated && !wasIsolated) environment.log('warn', this.fault!);
   }
 }

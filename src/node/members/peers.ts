@@ -48,6 +48,8 @@ export class Peers {
   readonly #heard = new Set<NodeId>();
   readonly #addresses: PeerAddresses;
   readonly #known: KnownMembers;
+  /** See `Runtime.slackMs`. */
+  readonly slackMs: () => number;
   readonly positions: KnownPositions = new KnownPositions();
   readonly #promises = new Map<NodeId, number>();
   readonly #isConnected = (id: NodeId): boolean => this.#connected.has(id);
@@ -59,7 +61,13 @@ export class Peers {
   /** The cluster id last announced to peers; undefined before the first time. */
   #announcedClusterId: string | undefined;
 
-  constructor(options: NodeOptions, self: OwnIdentity, membership: () => Membership | undefined) {
+  constructor(
+    options: NodeOptions,
+    self: OwnIdentity,
+    membership: () => Membership | undefined,
+    slackMs: () => number = () => 0,
+  ) {
+    this.slackMs = slackMs;
     this.#options = options;
     this.#self = self;
     this.#membership = membership;
@@ -161,7 +169,8 @@ export class Peers {
   isSilent(id: NodeId): boolean {
     const { settings } = this.#options;
     const { electionTimeoutMs = settings.electionTimeoutMs } = this.#membership() ?? {};
-    return this.silentMs(id) > SILENT_TIMEOUTS * electionTimeoutMs;
+    const overdueMs = this.silentMs(id) - SILENT_TIMEOUTS * electionTimeoutMs;
+    return overdueMs > 0 && overdueMs > this.slackMs();
   }
 
   /** See `ClusterView.voters`. */

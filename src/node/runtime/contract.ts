@@ -470,6 +470,8 @@ export interface RaftNode {
   readonly members?: Membership['members'] | undefined;
   /** Whether the node has had a leader, and handled nothing but heartbeats, for a second. */
   readonly isIdle?: boolean;
+  /** Whether the node warns that its process is overloaded, which explains slow calls. */
+  readonly isOverloaded?: boolean;
   /**
    * The calls for replicas. Absent without the option `autopilot`, and until this node is running.
    */

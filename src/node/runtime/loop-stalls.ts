@@ -1,24 +1,44 @@
 /** Counts and reports the time in which other code of the process kept the node from running. */
+import { STALL_MS } from '../../base/index.ts';
 import type { Environment } from './contract.ts';
 
-/** The lateness from which a loop iteration counts as a stall. Ordinary load causes less. */
-const STALL_MS = 50;
 /** The log and the status report a stall from this length on. */
 const LONG_MS = 500;
 const REPEAT_MS = 10_000;
 /** The status shows a stall for this long. */
 const RECENT_MS = 60_000;
+/** The stalls that have ended within this time show how busy the process is. */
+const WINDOW_MS = 4_000;
+/** A process is overloaded if repeated stalls fill this share of the window. */
+const OVERLOAD_SHARE = 0.4;
+const OVERLOAD_REPEAT_MS = 60_000;
 const REMEDY =
   'That delays heartbeats. Check for a paused process, or a lack of CPU or memory. If your own ' +
   'code blocks it, run the node in a Worker (the option `thread` of Holdfast.start)';
+const OVERLOAD_REMEDY =
+  'Each call waits for several of them. Spread the load over more processes, give this one more ' +
+  'CPU, or move long computations to a Worker';
+
+interface Stall {
+  readonly ms: number;
+  readonly endedAt: number;
+}
 
 export class LoopStalls {
+  /**
+   * How long an iteration of the event loop takes while the process is busy; otherwise 0. It is the
+   * second longest recent stall, since a single pause says nothing about the next iteration.
+   */
+  iterationMs = 0;
   readonly #environment: Environment;
   readonly #isAlone: () => boolean;
   #totalMs = 0;
-  #lastMs = 0;
-  #endedAt = -Infinity;
-  #warnedAt = -Infinity;
+  /** The stalls within the window, the longest first. */
+  #window: readonly Stall[] = [];
+  #sortedAt = 0;
+  #report = { text: '', at: -Infinity };
+  #overloadedAt = -Infinity;
+  readonly #warnedAt = { stall: -Infinity, overload: -Infinity };
 
   /** @param isAlone whether the node is the only member, whose stalls cause no election */
   constructor(environment: Environment, isAlone: () => boolean = () => false) {
@@ -31,21 +51,52 @@ export class LoopStalls {
     return this.#totalMs;
   }
 
-  /** The last long stall with its remedy, in one line; undefined if none is recent. */
+  /** While this holds, one warning stands for all others about slowness. */
+  get isOverloaded(): boolean {
+    return this.iterationMs > 0 && this.#environment.now() - this.#overloadedAt < WINDOW_MS;
+  }
+
+  /** The last long stall or overload with its remedy, in one line; undefined if none is recent. */
   get recent(): string | undefined {
-    if (this.#environment.now() - this.#endedAt > RECENT_MS) return undefined;
-    return `the event loop was blocked for ${Math.round(this.#lastMs)} ms. ${REMEDY}`;
+    return this.#environment.now() - this.#report.at > RECENT_MS ? undefined : this.#report.text;
   }
 
   /** Records that a loop iteration began `lateMs` after it was due. */
   late(lateMs: number): void {
+    if (lateMs < STALL_MS && this.iterationMs === 0) return;
+    const now = this.#environment.now();
+    // A loaded node has thousands of iterations a second, which need not each sort the window.
+    if (lateMs < STALL_MS && now - this.#sortedAt < STALL_MS) return;
+    this.#sortedAt = now;
+    this.#window = [...this.#window, { ms: lateMs, endedAt: now }]
+      .filter(({ ms, endedAt }) => ms >= STALL_MS && now - endedAt < WINDOW_MS)
+      .toSorted((a, b) => b.ms - a.ms);
+    this.iterationMs = this.#window[1]?.ms ?? 0;
     if (lateMs < STALL_MS) return;
     this.#totalMs += lateMs;
-    if (lateMs < LONG_MS) return;
-    this.#lastMs = lateMs;
-    this.#endedAt = this.#environment.now();
-    if (this.#endedAt - this.#warnedAt < REPEAT_MS) return;
-    this.#warnedAt = this.#endedAt;
-    this.#environment.log('warn', this.recent!, this.#isAlone());
+    const repeatedMs = this.#window.reduce(
+      (sum, { ms }) => sum + Math.min(ms, this.iterationMs),
+      0,
+    );
+    if (repeatedMs >= OVERLOAD_SHARE * WINDOW_MS) this.#reportOverload(now);
+    else if (lateMs >= LONG_MS && !this.isOverloaded) this.#reportStall(lateMs, now);
+  }
+
+  #reportStall(ms: number, now: number): void {
+    const text = `the event loop was blocked for ${Math.round(ms)} ms. ${REMEDY}`;
+    this.#report = { text, at: now };
+    if (now - this.#warnedAt.stall < REPEAT_MS) return;
+    this.#warnedAt.stall = now;
+    this.#environment.log('warn', text, this.#isAlone());
+  }
+
+  #reportOverload(now: number): void {
+    const pace = `iterations of its event loop take ${Math.round(this.iterationMs)} ms`;
+    const text = `this process is overloaded: ${pace}. ${OVERLOAD_REMEDY}`;
+    this.#report = { text, at: now };
+    this.#overloadedAt = now;
+    if (now - this.#warnedAt.overload < OVERLOAD_REPEAT_MS) return;
+    this.#warnedAt.overload = now;
+    this.#environment.log('warn', text, this.#isAlone());
   }
 }

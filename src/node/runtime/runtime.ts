@@ -18,6 +18,8 @@ export interface Runtime {
   readonly clock: CallTiming;
   /** Tracks stalls of the event loop. Absent if there is no main loop. */
   readonly stalls?: LoopStalls;
+  /** Returns the time that a response may take in addition, because processes are busy. */
+  readonly slackMs?: () => number;
   /** Returns the commands inside a client's batch: see `StateMachine.joinedIn`. */
   readonly joinedIn?: StateMachine['joinedIn'];
   readonly countJoined?: StateMachine['countJoined'];
@@ -28,6 +30,11 @@ export interface Runtime {
   post(completion: () => void): void;
   /** Requests a loop iteration, to run after everything that has arrived so far. */
   schedule(): void;
+}
+
+/** The silence after which a peer counts as unresponsive. */
+export function responseTimeoutMs({ settings, slackMs }: Runtime): number {
+  return settings.electionTimeoutMs + (slackMs?.() ?? 0);
 }
 
 /** Runs `settled` or `failed` inside a loop iteration once the promise has settled. */

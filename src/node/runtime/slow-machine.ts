@@ -11,10 +11,10 @@ const REPEAT_MS = 10_000;
  * election timeout, the followers elect another leader.
  */
 export class SlowMachineMonitor {
-  readonly #runtime: Pick<Runtime, 'environment' | 'settings'>;
+  readonly #runtime: Pick<Runtime, 'environment' | 'settings' | 'stalls'>;
   #warnedAt = -Infinity;
 
-  constructor(runtime: Pick<Runtime, 'environment' | 'settings'>) {
+  constructor(runtime: Pick<Runtime, 'environment' | 'settings' | 'stalls'>) {
     this.#runtime = runtime;
   }
 
@@ -27,7 +27,9 @@ export class SlowMachineMonitor {
   }
 
   #warn(what: string, tookMs: number): void {
-    const { environment, settings } = this.#runtime;
+    const { environment, settings, stalls } = this.#runtime;
+    // A process without enough CPU is interrupted anywhere, so the machine may not be the cause.
+    if (stalls?.isOverloaded === true) return;
     const now = environment.now();
     if (now - this.#warnedAt < REPEAT_MS) return;
     this.#warnedAt = now;

@@ -5,7 +5,7 @@ import type { NodeId, Raft, SnapshotMeta, SnapshotReadRequest } from '../../raft
 import type { SnapshotChunkRequest } from '../../raft/index.ts';
 import type { Transport } from '../../transport/index.ts';
 import { settle } from '../runtime/runtime.ts';
-import type { Runtime } from '../runtime/runtime.ts';
+import { responseTimeoutMs, type Runtime } from '../runtime/runtime.ts';
 import { ChunkWindow } from './chunk-window.ts';
 
 /**
@@ -67,8 +67,8 @@ export class SnapshotSender {
   /** Resumes transfers that waited for the transport (backpressure), and closes idle ones. */
   tick(): void {
     if (this.#transfers.size === 0) return;
-    const { environment, settings } = this.#runtime;
-    const idleSince = environment.now() - IDLE_TIMEOUTS * settings.electionTimeoutMs;
+    const { environment } = this.#runtime;
+    const idleSince = environment.now() - IDLE_TIMEOUTS * responseTimeoutMs(this.#runtime);
     for (const transfer of this.#transfers.values()) {
       this.#advance(transfer);
       if (!isOwed(transfer) && transfer.usedAt < idleSince) this.#close(transfer);

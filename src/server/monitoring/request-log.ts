@@ -1,5 +1,5 @@
 import { type HoldfastError, oneLine, shownRejection } from '../../base/index.ts';
-import type { CallTiming, Environment } from '../../node/index.ts';
+import type { CallTiming, Environment, RaftNode } from '../../node/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import { decodeResult, denialIn, splitOpened } from '../../registry/index.ts';
 import { describeClient, type ConnectedClient } from '../requests/connected-client.ts';
@@ -11,10 +11,12 @@ import { LogRateLimit } from './log-rate-limit.ts';
 import { describeStages, describeRequest } from './slow-request.ts';
 
 type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;
+type TimedNode = Pick<RaftNode, 'clock' | 'isOverloaded'>;
 
 /** Logs every operator action. Also logs slow and denied requests, subject to a rate limit. */
 export class RequestLog {
   readonly #environment: LogEnvironment;
+  readonly #node: TimedNode;
   readonly #clock: CallTiming;
   readonly #slowMs: number;
   readonly #slow: LogRateLimit;
@@ -22,11 +24,12 @@ export class RequestLog {
 
   constructor(
     environment: LogEnvironment,
-    clock: CallTiming,
+    node: TimedNode,
     { slowRequestMs }: Pick<ServiceLimits, 'slowRequestMs'>,
   ) {
     this.#environment = environment;
-    this.#clock = clock;
+    this.#node = node;
+    this.#clock = node.clock;
     this.#slow = new LogRateLimit(environment, 'slow requests');
     this.#denied = new LogRateLimit(environment, 'denied requests');
     this.#slowMs = slowRequestMs === 0 ? Infinity : slowRequestMs;
@@ -71,7 +74,7 @@ export class RequestLog {
     // Never log these two as slow: `status` is served at once without being timed, and a diagnostic
     // runs for as long as its sender requests.
     if (open.request.type === 'status' || open.request.type === 'examine') return;
-    if (!this.#slow.take()) return;
+    if (this.#node.isOverloaded === true || !this.#slow.take()) return;
     const what = `${describeRequest(open.request)} by ${describeClient(client)}`;
     const stages = describeStages(open, this.#clock);
     const failure = failureIn(response, open.request);

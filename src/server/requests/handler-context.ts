@@ -128,4 +128,5 @@ export interface ClientScope {
 /** What serving clients takes of a node. */
 export type ServedNode = RecoveringNode &
   Pick<RaftNode, 'id' | 'clock' | 'status' | 'members' | 'isBehind' | 'reachableLevel'> &
+  Pick<RaftNode, 'isOverloaded'> &
   Pick<RaftNode, 'propose' | 'ownState' | 'leaderQuery' | 'changeMembership' | 'transfer'>;

@@ -1,6 +1,11 @@
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { HoldfastError, messageOf, type GrowingTimeouts } from '../../base/index.ts';
+import {
+  HoldfastError,
+  messageOf,
+  type GrowingTimeouts,
+  setSilenceTimer,
+} from '../../base/index.ts';
 import {
   openSocket,
   parseAddress,
@@ -53,20 +58,17 @@ export function limitDial(
   expired: (reason: string) => void,
 ): () => void {
   let cancel: () => void;
-  const wait = (ms: number, sinceMs: number): void => {
-    cancel = environment.setTimer(ms, () => {
-      const nowMs = environment.now();
-      // Timers run before I/O, so a stalled process has not yet seen that TCP has connected.
-      if (socket.connecting && nowMs - sinceMs > 1.25 * ms) return wait(ms, nowMs);
+  const wait = (ms: number): void => {
+    cancel = setSilenceTimer(environment, ms, () => {
       if (!socket.connecting) handshakes.took(address, ms);
       expired(`no connection within ${ms} ms${slowStep(socket)}`);
     });
   };
   const connected = (): void => {
     cancel();
-    wait(handshakes.ms(address), environment.now());
+    wait(handshakes.ms(address));
   };
-  wait(connectTimeoutMs, environment.now());
+  wait(connectTimeoutMs);
   socket.prependOnceListener('connect', connected);
   return () => {
     socket.off('connect', connected);

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { MalformedBytesError } from '../../base/index.ts';
+import { MalformedBytesError, setSilenceTimer } from '../../base/index.ts';
 import { connectionOf } from '../../connections/index.ts';
 import {
   acceptHello,
@@ -160,7 +160,7 @@ export class InboundStreams {
     const name = streamName(hello.streamKind, peer);
     const livenessCheck = new LivenessCheck(
       (frame) => socket.write(frame),
-      (delayMs, callback) => environment.setTimer(delayMs, callback),
+      (delayMs, callback) => setSilenceTimer(environment, delayMs, callback),
     );
     const stream = { socket, peer, livenessCheck };
     // The peer has reconnected, so its earlier stream is dead, even if the socket still looks open.

@@ -3,7 +3,13 @@
  * cluster's name. After it, the dialer sends one offer per frame, and gets one response to each.
  */
 import type { Socket } from 'node:net';
-import { GrowingTimeouts, handshakeTimeoutOf, messageOf, oneLine } from '../../base/index.ts';
+import {
+  GrowingTimeouts,
+  handshakeTimeoutOf,
+  messageOf,
+  oneLine,
+  setSilenceTimer,
+} from '../../base/index.ts';
 import { connectionOf } from '../../connections/index.ts';
 import {
   acceptHello,
@@ -214,7 +220,7 @@ class OutboundOffers {
     this.#cancelTimer();
     const payload = Buffer.from(clusterName);
     const hello = { streamKind: 'offer', version: PROTOCOL_VERSION, payload } as const;
-    const setTimer = environment.setTimer.bind(environment);
+    const setTimer = setSilenceTimer.bind(undefined, environment);
     offerHello(socket, hello, { timeoutMs, setTimer }, (result) => {
       if (result.type === 'refused') {
         return this.end(result.reason, { isRejected: true, ...REJECTIONS[result.code] });
@@ -249,7 +255,7 @@ class OutboundOffers {
     const timeoutMs = responses.ms(this.#address);
     this.#sentAtMs = environment.now();
     this.#cancelTimer();
-    this.#cancelTimer = environment.setTimer(timeoutMs, () => {
+    this.#cancelTimer = setSilenceTimer(environment, timeoutMs, () => {
       responses.took(this.#address, timeoutMs);
       this.end(`no response within ${timeoutMs} ms`);
     });

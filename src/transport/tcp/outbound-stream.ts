@@ -1,5 +1,11 @@
 import type { Socket } from 'node:net';
-import { HoldfastError, jitteredBackoffMs, MalformedBytesError, peerAt } from '../../base/index.ts';
+import {
+  HoldfastError,
+  jitteredBackoffMs,
+  MalformedBytesError,
+  peerAt,
+  setSilenceTimer,
+} from '../../base/index.ts';
 import { GrowingTimeouts } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import {
@@ -91,6 +97,7 @@ export class OutboundStream {
   #silentIntervals = 0;
   /** Those of them at whose end the peer had a message or a ping to respond to. */
   #missedIntervals = 0;
+  #heardAtMs = 0;
   /** Whether a message was sent since the last frame from the peer. */
   #isUsed = false;
   #cancelPing: () => void = () => undefined;
@@ -275,7 +282,7 @@ export class OutboundStream {
     };
     const handshake = {
       timeoutMs: this.#handshakes.ms(address),
-      setTimer: environment.setTimer.bind(environment),
+      setTimer: setSilenceTimer.bind(undefined, environment),
     };
     offerHello(socket, hello, handshake, (result) => {
       if (result.type === 'failed' && result.error.rule === 'handshake-timeout')
@@ -370,6 +377,7 @@ export class OutboundStream {
   }
 
   #resetKeepalive(): void {
+    this.#heardAtMs = this.#options.environment.now();
     this.#silentIntervals = 0;
     this.#missedIntervals = 0;
     this.#isUsed = false;
@@ -390,7 +398,7 @@ export class OutboundStream {
     // An unused bulk stream waits longer, since the message stream shows that the peer is alive.
     const isSpare = this.#options.streamKind === 'bulk' && !this.#isUsed;
     const limit = isSpare ? missedPings + 2 : missedPings;
-    if (this.#missedIntervals >= limit) {
+    if (this.#missedIntervals >= limit && this.#isOverdue()) {
       state.socket.destroy();
       this.#closed(state.socket, `no response for ${limit * pingIntervalMs} ms`);
       return;
@@ -404,6 +412,12 @@ export class OutboundStream {
       state.writer.end(FrameKind.ping);
     }
     this.#schedulePing();
+  }
+
+  /** Whether even a busy peer would have responded by now. */
+  #isOverdue(): boolean {
+    const { environment, handlers } = this.#options;
+    return environment.now() - this.#heardAtMs >= (handlers.slackMs?.() ?? 0);
   }
 
   #closed(socket: Socket, reason: string): void {

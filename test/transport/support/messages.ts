@@ -169,6 +169,7 @@ export const ANY_MESSAGE: { readonly [T in PeerMessage['type']]: fc.Arbitrary<Pe
     problem: fc.string(),
     payload: anyBytes,
   }),
+  busy: fc.record({ ...addressed('busy'), iterationMs: fc.nat() }),
   relief: fc.record({ ...addressed('relief'), index: anyIndex, isOffer: fc.boolean() }),
   forwardResponse: fc.record({
     ...addressed('forwardResponse'),

@@ -1,0 +1,62 @@
+/** A client whose leader responds slowly, and the timer that measures silence. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { RESPONSE_ITERATIONS, setSilenceTimer } from '../../src/base/index.ts';
+import { raisedHarness } from './support/harness.ts';
+import { VirtualTime } from './support/virtual-time.ts';
+
+/** Begins a write, to which the node `a:1` does not respond. */
+async function heldWrite() {
+  const { time, cluster, registry, run } = raisedHarness();
+  await run(registry.put('first', 'v'));
+  await time.advance(100);
+  const timeouts: number[] = [];
+  cluster.fateOf = (request, { address }) => {
+    if (request.type !== 'propose') return { type: 'served' };
+    timeouts.push(request.timeoutMs);
+    return { type: address === 'a:1' ? 'held' : 'served' };
+  };
+  return { time, cluster, timeouts, write: registry.increment('count', 1, { timeout: '6s' }) };
+}
+
+test('[BUSY-6] the leader gets the whole time of a call, which is sent once', async () => {
+  const { time, cluster, timeouts, write } = await heldWrite();
+  await time.advance(5_000);
+  for (const respond of cluster.held) respond();
+  assert.equal(await time.until(write), 1);
+  assert.deepEqual(timeouts, [5_400]);
+});
+
+test('[BUSY-6] a call leaves a deposed leader after a third of its time', async () => {
+  const { time, cluster, write } = await heldWrite();
+  const begunAt = time.now();
+  await time.advance(400);
+  cluster.elect('b:1');
+  assert.equal(await time.until(write), 1);
+  assert.ok(time.now() - begunAt < 2_100, `${time.now() - begunAt} ms`);
+});
+
+function silenceTimer() {
+  const timer = { time: new VirtualTime(), hasExpired: false };
+  setSilenceTimer(timer.time, 1_001, () => (timer.hasExpired = true));
+  return timer;
+}
+
+test('[BUSY-2] an idle process waits for the given time', async () => {
+  const timer = silenceTimer();
+  await timer.time.advance(1_000);
+  assert.equal(timer.hasExpired, false);
+  await timer.time.advance(1);
+  assert.equal(timer.hasExpired, true);
+});
+
+test('[BUSY-2] a busy process waits for iterations, and reads after its last stall', async () => {
+  const timer = silenceTimer();
+  let iterations = 0;
+  while (!timer.hasExpired && iterations < 100) {
+    timer.time.stall(2_000);
+    await timer.time.advance(0);
+    iterations += 1;
+  }
+  assert.equal(iterations, RESPONSE_ITERATIONS + 1);
+});
