@@ -49,6 +49,7 @@ const AREAS = [
   'REPLICA',
   'SHARE',
   'SWAP',
+  'BUSY',
   'SHUTDOWN',
   'JOB',
 ];

@@ -122,6 +122,20 @@ groups:
             A survivor has recovered the cluster with its own data. `holdfast status` shows which writes may be lost.
             Find out why the other replicas ended together. The alert ends an hour after the recovery.
 
+      - alert: HoldfastFewCopies
+        expr: >-
+          max by (job) (sum by (job, instance) (holdfast_replicas{role!="spare"}))
+          < max by (job) (holdfast_replica_wanted_voters)
+          < count by (job) (holdfast_replica_ready)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/operators/runbooks/alerts.md#holdfastfewcopies
+          summary: 'Only {{ $value }} replicas of {{ $labels.job }} have the current data, although more are running'
+          description: >-
+            A crash may now stop the cluster or lose writes. `holdfast member list` shows which replicas lack the data.
+
       - alert: HoldfastFewVoters
         expr: max by (job) (holdfast_replicas{role="voter"}) < max by (job) (holdfast_replica_wanted_voters)
         for: 5m

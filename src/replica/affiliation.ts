@@ -17,6 +17,8 @@ const CAREFUL_SURVEY_MS = 30_000;
 const RIVAL_MS = 5_000;
 /** The digits of a date in a start id, so that the ids sort by date. */
 const DATE_DIGITS = 15;
+/** The store id of a kept copy. No membership has it, so no survivor waits for that copy's vote. */
+const NO_VOTE = 'kept';
 
 export interface AffiliationParts {
   readonly settings: ReplicaSettings;
@@ -57,7 +59,8 @@ export class Affiliation {
 
   /** The id of this replica's cluster; '' while it has none. */
   get clusterId(): string {
-    return this.boundId || (this.#parts.slot.status()?.clusterId ?? '');
+    const { slot } = this.#parts;
+    return this.boundId || ((slot.kept ?? slot.status())?.clusterId ?? '');
   }
 
   /**
@@ -83,6 +86,11 @@ export class Affiliation {
 
   position(): NodePosition | undefined {
     if (!this.hasData) return undefined;
+    const { kept } = this.#parts.slot;
+    if (kept !== undefined) {
+      const { voters, lastTerm, lastIndex } = kept;
+      return { isLeader: false, voters, lastTerm, lastIndex, storeId: NO_VOTE };
+    }
     const status = this.#parts.slot.status();
     const { role, membership, storeId, lastTerm = 0, lastIndex = 0 } = status ?? {};
     const { voters = [], outgoing = [], members = {} } = membership ?? {};
@@ -168,8 +176,11 @@ export class Affiliation {
     if (!slot.rewrite({ type: 'recover', clusterId, hasData })) return;
     this.#surveysUntilMs = undefined;
     this.boundId = '';
-    const text = `${why}: this replica replaces the cluster ${clusterId} by one with its own data`;
-    environment.log('warn', `${text}. Writes that only lost voters had are gone. ${NO_HAND_OVER}`);
+    const text = `${why}: this replica replaces the cluster ${clusterId}`;
+    const loss = hasData
+      ? 'by one with its own data. Writes that only lost voters had are gone'
+      : 'without data of its own. All data that no backup has are gone';
+    environment.log('warn', `${text} ${loss}. ${NO_HAND_OVER}`);
   }
 
   /** Makes this replica, which is one of two voters, the only one. */

@@ -54,6 +54,8 @@ export type StoreEdit =
   | { readonly type: 'spare'; readonly clusterId: string }
   /** Keeps any node from starting on the store again. */
   | { readonly type: 'outdated'; readonly by: OutdatedBy }
+  /** Changes nothing, but locks the store, which holds the data of a removed member. */
+  | { readonly type: 'keep' }
   /** Makes this replica the only voter, if it still is one of two. */
   | { readonly type: 'soleVoter'; readonly leastTerm: number }
   /** Saves the data beside the backups, and rejects unless the store may be emptied then. */
@@ -64,7 +66,7 @@ export type StoreEdit =
 export type NodeStart =
   /** Writes a seed to the empty store, and becomes the only voter of a new cluster. */
   | { readonly type: 'bootstrap' }
-  /** Waits with an empty store until the leader replicates the data to it. */
+  /** Waits with an empty store, or a kept copy, until the leader replicates the data to it. */
   | { readonly type: 'join'; readonly cluster: JoinedCluster }
   /** Continues on a store that holds data. */
   | { readonly type: 'resume' };

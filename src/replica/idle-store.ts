@@ -65,6 +65,7 @@ export class IdleStore {
     const store = this.#store;
     if (edit.type === 'spare' && this.#isOpen) return await markAsSpare(store, edit.clusterId);
     const recovered = await this.take();
+    if (edit.type === 'keep') return;
     if (edit.type === 'spare') return await markAsSpare(store, edit.clusterId);
     if (edit.type === 'outdated') return await markOutdated(store, edit.by);
     if (edit.type === 'recover') return await this.#recover(recovered, edit.clusterId, owner);

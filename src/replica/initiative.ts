@@ -59,6 +59,8 @@ export class Initiative {
 
   tick(hasLeader: boolean): void {
     this.#absence.tick(this.#nowMs, hasLeader);
+    // The membership in a kept copy is out of date, also just after a node has started on it.
+    if (this.#parts.slot.kept !== undefined) this.#absence.doubt(this.#nowMs);
     if (hasLeader) [this.#unblockedSinceMs, this.#ledAtMs] = [Infinity, this.#nowMs];
   }
 

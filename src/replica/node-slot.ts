@@ -3,6 +3,14 @@ import type { NodeStatus, RaftNode } from '../node/index.ts';
 import type { HostedNode, NodeStart, ReplicaHost, StoreEdit } from './contract.ts';
 import type { Yield } from './gate-view.ts';
 
+/** The data of a removed member. No node runs on them, so they neither vote nor serve. */
+export interface KeptCopy {
+  readonly clusterId: string;
+  readonly voters: number;
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+}
+
 /**
  * Holds the node that a replica runs while it is a member. Starts, stops and changes of the store
  * never overlap.
@@ -11,6 +19,8 @@ export class NodeSlot {
   readonly #host: ReplicaHost;
   readonly #failed: (error: unknown) => void;
   #node: HostedNode | undefined;
+  /** Defined only while no node runs. */
+  #kept: KeptCopy | undefined;
   /** The change of the store that is in progress. */
   #changing: Promise<void> | undefined;
   #isRewriting = false;
@@ -27,7 +37,15 @@ export class NodeSlot {
 
   /** No node runs, and the store is empty. */
   get isEmpty(): boolean {
+    return this.#isIdle && this.#kept === undefined;
+  }
+
+  get #isIdle(): boolean {
     return this.#node === undefined && this.#changing === undefined;
+  }
+
+  get kept(): KeptCopy | undefined {
+    return this.#kept;
   }
 
   get isChanging(): boolean {
@@ -42,21 +60,24 @@ export class NodeSlot {
     return this.raft?.status();
   }
 
+  /** A node that joins on a kept copy catches up from there. */
   start(start: NodeStart): void {
-    if (!this.isEmpty || this.#closing) return;
+    if (!this.#isIdle || this.#closing) return;
     this.#remembered = '';
-    this.#isJoining = start.type === 'join';
+    this.#isJoining = start.type === 'join' && this.#kept === undefined;
+    this.#kept = undefined;
     this.#node = this.#host.startNode(start);
   }
 
   /** Whether the store may hold any of the cluster's data. */
   get hasData(): boolean {
-    if (this.#isRewriting) return true;
+    if (this.#isRewriting || this.#kept !== undefined) return true;
     return this.#node !== undefined && (!this.#isJoining || (this.status()?.lastIndex ?? 0) > 0);
   }
 
   /** Whether the node's log ends at this index or before. False while it opens its store. */
   endsBy(index: number): boolean {
+    if (this.#kept !== undefined) return this.#kept.lastIndex <= index;
     const status = this.status();
     const isKnown = status !== undefined && status.storeId !== '';
     return isKnown && status.lastIndex <= index;
@@ -66,10 +87,15 @@ export class NodeSlot {
    * Stops the node and empties its store, since it is not a member at the committed index
    * `removedAt`. Does nothing if the node's log is longer: it may have been added again, and may
    * vote.
+   * @param keepsData whether to keep the data until a later call, since too few members hold them
    */
-  drop(removedAt: number): void {
+  drop(removedAt: number, keepsData: boolean = false): void {
     const node = this.#node;
-    if (node === undefined || !this.endsBy(removedAt)) return;
+    if (this.isChanging || this.#closing || !this.endsBy(removedAt)) return;
+    if (keepsData && node === undefined) return;
+    // Emptying a failed store may repair it, as with a full disk.
+    const isKept = keepsData && this.hasData && this.raft?.hasStoreFailed !== true;
+    this.#kept = isKept ? copyOf(this.status()!) : undefined;
     this.#node = undefined;
     this.#changing = this.#drop(node, removedAt).catch(this.#failed);
   }
@@ -79,7 +105,8 @@ export class NodeSlot {
     this.#remembered = '';
     // Check the log again: the node may have received entries while it was stopping.
     const isOutside = (node?.raft?.status().lastIndex ?? 0) <= removedAt;
-    if (isOutside) await this.#host.emptyStore();
+    if (isOutside && this.#kept === undefined) await this.#host.emptyStore();
+    else if (isOutside) await this.#host.editStore({ type: 'keep' });
     this.#changing = undefined;
     if (!isOutside) this.start({ type: 'resume' });
   }
@@ -89,7 +116,8 @@ export class NodeSlot {
    * is only logged: a spare needs no disk to serve its program.
    */
   remember(clusterId: string): boolean {
-    if (this.#node !== undefined || this.#remembered === clusterId) return true;
+    if (this.#node !== undefined || this.#kept !== undefined) return true;
+    if (this.#remembered === clusterId) return true;
     if (this.isEmpty && !this.#closing) this.#changing = this.#remember(clusterId);
     return false;
   }
@@ -121,6 +149,7 @@ export class NodeSlot {
     if (this.#changing !== undefined || this.#closing) return false;
     const node = this.#node;
     this.#node = undefined;
+    this.#kept = undefined;
     this.#isRewriting = true;
     // Nothing may refer to the stopped node during the edit, which loads its state a second time.
     const stopped = node?.stop(true) ?? Promise.resolve();
@@ -142,6 +171,7 @@ export class NodeSlot {
     if (this.#changing !== undefined || this.#closing) return false;
     const node = this.#node;
     this.#node = undefined;
+    this.#kept = undefined;
     this.#changing = this.#drop(node, Infinity).catch(this.#failed);
     return true;
   }
@@ -152,4 +182,14 @@ export class NodeSlot {
       this.#node?.stop(isRemoved),
     ));
   }
+}
+
+function copyOf({
+  clusterId,
+  membership,
+  lastTerm = 0,
+  lastIndex,
+}: NodeStatus): KeptCopy | undefined {
+  const voters = membership?.voters.length ?? 0;
+  return voters === 0 ? undefined : { clusterId, voters, lastTerm, lastIndex };
 }

@@ -5,12 +5,19 @@ export const NO_FINAL_BACKUP: string =
   'all replicas stop, but no final backup was saved in time: the writes since the last backup ' +
   'are lost, unless their stores are on disks that stay. Check the storage of backups, close it ' +
   'only in `afterShutdown`, or raise handOver';
+/** Anonymous callers see these, so only the log names the storage, its errors and its owner. */
+export const WAITS_FOR_BACKUPS =
+  'the backups cannot be read yet, or another cluster has them: see the log';
+export const OTHER_OWNER = 'the storage of backups belongs to another cluster: see the log';
 const KEEPS_TRYING = 'This replica keeps trying; see docs/operators/runbooks/lost-replicas.md';
 
 /** How long a replica is not ready before it logs a warning. An ordinary start takes less. */
 const WARN_AFTER_MS = 8_000;
 const HAND_OVER_WARN_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;
+const FEW_COPIES_MS = 60_000;
+/** A leader counts its copies more often than this, even in a busy process. */
+const COUNT_GAP_MS = 10_000;
 const REPEAT_MS = 600_000;
 /** Another cluster is reported for this long after it was last seen: two scans, and a margin. */
 const SEEN_MS = 25_000;
@@ -22,6 +29,7 @@ export class Notices {
   #other = { text: '', atMs: -Infinity };
   /** Since when the exit waits for the hand-over alone, and no longer for the program's drain. */
   #waitsSinceMs: number | undefined;
+  #fewCopies: { readonly sinceMs: number; readonly seenAtMs: number } | undefined;
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -56,6 +64,19 @@ export class Notices {
     if (forMs < WARN_AFTER_MS) return;
     const line = `calls have failed for ${seconds(forMs)}: ${reason}. ${KEEPS_TRYING}`;
     this.#log('lacksLeader', WAITS_AGAIN_MS, 'warn', line);
+  }
+
+  /** A leader calls this regularly, with the result of `lackOfCopies`. */
+  copies(lack: string): void {
+    const nowMs = this.#environment.now();
+    const last = this.#fewCopies;
+    const sinceMs = last && nowMs - last.seenAtMs < COUNT_GAP_MS ? last.sinceMs : nowMs;
+    this.#fewCopies = lack === '' ? undefined : { sinceMs, seenAtMs: nowMs };
+    if (lack === '' || nowMs - sinceMs < FEW_COPIES_MS) return;
+    const line =
+      `${lack}, and that has lasted for ${seconds(nowMs - sinceMs)}. A crash may now stop the ` +
+      'cluster or lose writes: `holdfast member list` shows which replicas lack the data';
+    this.#log('copies', REPEAT_MS, 'warn', line);
   }
 
   handsOver(forMs: number): void {

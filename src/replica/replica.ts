@@ -10,10 +10,11 @@ import { Affiliation, supersededError } from './affiliation.ts';
 import { SETTLE_MS } from './bootstrap-rule.ts';
 import { Closing } from './closing.ts';
 import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
+import { hasEnoughCopies, lackOfCopies } from './copies.ts';
 import { Initiative } from './initiative.ts';
 import { leaveDecision } from './leave-decision.ts';
 import { NodeSlot } from './node-slot.ts';
-import { NO_FINAL_BACKUP, Notices } from './notices.ts';
+import { NO_FINAL_BACKUP, Notices, OTHER_OWNER, WAITS_FOR_BACKUPS } from './notices.ts';
 import { ownOffer } from './own-offer.ts';
 import { Passage } from './passage.ts';
 import { dutyOf, FIRST_PHASE, nextPhase } from './phase.ts';
@@ -35,10 +36,6 @@ const IDLE_OFFER_MS = 2_000;
  */
 const FORGET_CLUSTER_MS = 30_000;
 const BY_OPERATOR = 'an operator has run `holdfast recover --abandon`';
-/** Anonymous callers see these, so only the log names the storage, its errors and its owner. */
-const WAITS_FOR_BACKUPS =
-  'the backups cannot be read yet, or another cluster has them: see the log';
-const OTHER_OWNER = 'the storage of backups belongs to another cluster: see the log';
 
 export class Replica {
   /**
@@ -343,6 +340,7 @@ export class Replica {
     this.#search.scan(addresses, handOver !== undefined);
     const isAlone = handOver !== undefined && this.#isAlone(handOver.sinceMs);
     this.#closing?.lead(this.#offer(), replicas, isAlone);
+    this.#notices.copies(lackOfCopies(replicas, placement.wantedVoters));
     this.#placed(placement, this.clusterId);
   }
 
@@ -412,7 +410,7 @@ export class Replica {
       const addresses = new Map(members.map(({ id, address }) => [id as NodeId, address]));
       this.#slot.start({ type: 'join', cluster: { clusterId, members: addresses } });
     } else if (removedAt > 0) {
-      this.#slot.drop(removedAt);
+      this.#slot.drop(removedAt, !hasEnoughCopies(placement));
     }
     if (reason === '') this.#becomeReady(clusterId);
   }

@@ -447,6 +447,26 @@ tests:
         eval_time: 66m
         exp_samples: []
 
+  - name: HoldfastFewCopies counts standbys, and expects no more copies than replicas
+    interval: 15s
+    input_series:
+      - { series: 'holdfast_replicas{job="holdfast",instance="a",role="voter"}', values: '1x18' }
+      - {
+          series: 'holdfast_replicas{job="holdfast",instance="a",role="standby"}',
+          values: '1x8 0x9',
+        }
+      - { series: 'holdfast_replica_wanted_voters{job="holdfast",instance="a"}', values: '3x18' }
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="a"}', values: '1x18' }
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="b"}', values: '1x18' }
+      - { series: 'holdfast_has_leader{job="holdfast",instance="a"}', values: '1x18' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="HoldfastFewCopies"}', value: 1 }]
+
   - name: HoldfastFewVoters waits for a deploy to end
     interval: 15s
     input_series:

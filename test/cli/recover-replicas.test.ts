@@ -194,6 +194,7 @@ async function recoversFromSpare(): Promise<void> {
   await replicas.until(/a recovery loses all data/, 'recover');
   await replicas.recover();
   assert.deepEqual(await replicas.withRole('voter', 1), [spare]);
+  await replicas.until(/^error: .*all earlier data are lost/m, 'status', '-w', 'table');
 }
 
 async function keepsTheRegistryOfAThread(): Promise<void> {

@@ -11,9 +11,10 @@ import { NodeSlot } from '../../src/replica/node-slot.ts';
 /** A slot with a running node whose log ends at 10. */
 function running(emptyStore = (): Promise<void> => Promise.resolve()) {
   const calls: string[] = [];
-  const status = { storeId: 'store', lastIndex: 10 };
-  const raft = { status: () => status } as RaftNode;
-  const host: Pick<ReplicaHost, 'startNode' | 'emptyStore'> = {
+  const status = { storeId: 'store', lastIndex: 10, membership: { voters: ['other'] } };
+  const raft = { status: () => status } as unknown as RaftNode;
+  const host: Pick<ReplicaHost, 'startNode' | 'emptyStore' | 'editStore'> = {
+    editStore: ({ type }) => Promise.resolve(void calls.push(type)),
     startNode: ({ type }) => {
       calls.push(type);
       return { raft, stop: () => Promise.resolve(void calls.push('stop')) };
@@ -89,4 +90,38 @@ test('[REPLICA-144] the stopped node can be collected while its store is rewritt
   await settled();
   runInNewContext('gc')();
   assert.deepEqual([nodes[0]!.deref(), slot.hasData], [undefined, true]);
+});
+
+/** A slot whose node was removed while too few members had the data. */
+async function keeping() {
+  const made = running();
+  made.slot.drop(10, true);
+  await settled();
+  assert.deepEqual(made.calls.splice(0), ['stop', 'keep']);
+  return made;
+}
+
+test('[BUSY-4] a kept copy runs no node, and is emptied once others have the data', async () => {
+  const { slot, calls } = await keeping();
+  slot.drop(12, true);
+  slot.drop(9);
+  assert.equal(slot.remember('cluster'), true);
+  await settled();
+  assert.deepEqual(
+    [calls.length, slot.raft, slot.hasData, slot.kept?.lastIndex],
+    [0, undefined, true, 10],
+  );
+  slot.drop(12);
+  await settled();
+  assert.deepEqual([calls, slot.isEmpty, slot.hasData], [['empty'], true, false]);
+});
+
+test('[BUSY-4] a replica joins again on its kept copy, or recovers from it', async () => {
+  const joining = await keeping();
+  joining.slot.start({ type: 'join', cluster: { clusterId: 'cluster', members: new Map() } });
+  assert.deepEqual([joining.calls, joining.slot.kept], [['join'], undefined]);
+  const { slot, calls } = await keeping();
+  slot.rewrite({ type: 'recover', clusterId: 'cluster', hasData: true });
+  await settled();
+  assert.deepEqual(calls, ['recover', 'resume']);
 });

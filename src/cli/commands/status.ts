@@ -246,8 +246,12 @@ function printTable(rows: readonly StatusRow[]): void {
     if (shown.includes('…')) process.stderr.write(`${lastBackupText(backups, Date.now())}\n`);
     if (backups.yielded) process.stderr.write(`warning: ${yieldedText(backups.yielded)}\n`);
   }
-  const losses = rows.map(({ status }) => recoveryNote(status?.replica?.recovery, Date.now()));
-  for (const loss of new Set(losses)) if (loss) process.stderr.write(`warning: ${loss}\n`);
+  const losses = rows.map(({ status }) => {
+    const recovery = status?.replica?.recovery;
+    const note = recoveryNote(recovery, Date.now());
+    return note && `${recovery?.keptRevision === 0 ? 'error' : 'warning'}: ${note}`;
+  });
+  for (const loss of new Set(losses)) if (loss) process.stderr.write(`${loss}\n`);
   for (const { status } of rows) {
     const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
     const failed = status?.machines?.filter(({ migrationFailed }) => migrationFailed);

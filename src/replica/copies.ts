@@ -1,0 +1,18 @@
+/** Counts the replicas that hold the cluster's data. */
+import type { ReplicaSummary } from '../base/index.ts';
+import type { Placement } from '../transport/index.ts';
+
+/** Whether so many staying members hold the data that a removed replica may delete its copy. */
+export function hasEnoughCopies({ members, wantedVoters }: Placement): boolean {
+  return members.filter(({ state }) => state === 'up').length >= wantedVoters;
+}
+
+/** Describes a lack of copies among the replicas that the leader knows; '' if there is none. */
+export function lackOfCopies(replicas: readonly ReplicaSummary[], wantedVoters: number): string {
+  const lacking = replicas.filter(({ role, state }) => {
+    return role === 'spare' || state === 'filling' || state === 'unreachable';
+  });
+  const copies = replicas.length - lacking.length;
+  const wanted = Math.min(wantedVoters, replicas.length);
+  return copies < wanted ? `only ${copies} of ${wanted} copies of the data are up to date` : '';
+}
