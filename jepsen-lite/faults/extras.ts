@@ -4,6 +4,7 @@
  */
 import { RandomSource, randomFor } from '../simulation/random.ts';
 import { isDue } from '../simulation/rotation.ts';
+import { isBusySeed } from './busy.ts';
 
 /** For each name, the share of the seeds that have it. */
 const SHARES = {
@@ -54,6 +55,8 @@ const SHARES = {
   names: 0.1,
   /** Nodes are cut off. Their programs take detours, and clients use a load balancer. */
   cutOffNodes: 0.1,
+  /** Each event loop iteration of some or all nodes is long. `isBusySeed` picks its seeds. */
+  busy: 0,
 } as const;
 
 export type Extra = keyof typeof SHARES;
@@ -81,7 +84,9 @@ const KNOWN_FAILING: ReadonlySet<Extra> = new Set<Extra>();
 /** The extras of a seed that also chooses its workloads: each comes up at regular intervals. */
 export function rotatedExtras(seed: number): readonly Extra[] {
   const due = EXTRAS.filter((extra) =>
-    isDue(seed, DIALING.has(extra) ? 'dialing' : extra, Math.floor(1 / SHARES[extra])),
+    extra === 'busy'
+      ? isBusySeed(seed)
+      : isDue(seed, DIALING.has(extra) ? 'dialing' : extra, Math.floor(1 / SHARES[extra])),
   );
   return due.filter((extra) => !KNOWN_FAILING.has(extra));
 }

@@ -112,6 +112,13 @@ export interface PauseFault extends Timed {
   readonly asleep?: boolean | undefined;
 }
 
+/** The node's program makes each iteration of the event loop take about `iterationMs`. */
+export interface BusyFault extends Timed {
+  readonly type: 'busy';
+  readonly node: NodeTarget;
+  readonly iterationMs: number;
+}
+
 /** A client's event loop is blocked. */
 export interface ClientPauseFault extends Timed {
   readonly type: 'clientPause';
@@ -366,6 +373,7 @@ export type Fault =
   | CrashFault
   | PowerLossFault
   | PauseFault
+  | BusyFault
   | ClientPauseFault
   | ClientCutFault
   | ClockRateFault

@@ -40,7 +40,7 @@ export class Ledger {
   readonly trace: TraceHash = new TraceHash();
   /** The last grant of the lock that all processes want. */
   contested: { readonly by: Program; readonly lock: Lock; isUsed: boolean } | undefined;
-  /** Whether a freeze or the disk stalls the store for so long that calls and sessions may fail. */
+  /** Whether a freeze, a load or the disk stalls the store so that calls and sessions may fail. */
   isStalled = false;
 
   /** Forgets what a restore may lack: later writes, and the last runs and grants. */

@@ -1,11 +1,14 @@
 /** A simulated run of processes that share one store, in rounds of faults and recovery. */
+import { drawIterationMs, isBusySeed, MODERATE_ITERATION_MS, someOrAll } from '../faults/busy.ts';
 import type { ReplicaRunOptions, ReplicaRunResult } from '../replicas/run.ts';
+import type { Peak } from '../replicas/scenario.ts';
 import type { DiskFailure } from '../simulation/disk.ts';
 import { DeployRun } from './deploys.ts';
 import { Machine } from './machine.ts';
 import { DATE_EVERY_MS, Ledger, Program } from './program.ts';
 
 const ROUNDS = 8;
+const BUSY_ROUNDS = 2;
 /** Each seed that is a multiple of this is a `DeployRun`. */
 const DEPLOYS_EVERY = 5;
 const POLL_MS = 20;
@@ -30,12 +33,13 @@ const DISK_FAILURES: readonly DiskFailure[] = [
 export async function runOneMachine({
   seed,
   print,
+  busy = isBusySeed(seed) ? {} : undefined,
 }: Omit<ReplicaRunOptions, 'scenario'>): Promise<ReplicaRunResult> {
-  const hasDeploys = seed % DEPLOYS_EVERY === 0;
+  const hasDeploys = busy === undefined && seed % DEPLOYS_EVERY === 0;
   const machine = new Machine(seed, hasDeploys);
   const { world, violations, situations } = machine;
   if (print !== undefined) world.logged = print;
-  const run = hasDeploys ? new DeployRun(machine) : new MachineRun(machine);
+  const run = hasDeploys ? new DeployRun(machine) : new MachineRun(machine, busy);
   await run.run();
   const { writes, trace } = run.ledger;
   const size = { nodes: run.size, faults: run.faults, operations: writes.size };
@@ -49,8 +53,11 @@ class MachineRun {
   faults = 0;
   readonly #machine: Machine;
   readonly #programs: Program[] = [];
+  /** Defined if the run has the fault `busy` in place of the others. */
+  readonly #busy: Pick<Partial<Peak>, 'iterationMs' | 'forMs'> | undefined;
 
-  constructor(machine: Machine) {
+  constructor(machine: Machine, busy: Partial<Peak> | undefined) {
+    this.#busy = busy;
     this.#machine = machine;
     this.size = 1 + machine.dice.below(4);
   }
@@ -69,19 +76,49 @@ class MachineRun {
 
   async run(): Promise<void> {
     const { world, dice, violations } = this.#machine;
-    for (let round = 0; round < ROUNDS && !violations.isOver; round++) {
+    const rounds = this.#busy === undefined ? ROUNDS : BUSY_ROUNDS;
+    for (let round = 0; round < rounds && !violations.isOver; round++) {
       while (this.#staying.length < this.size) this.#start();
       await world.run(dice.magnitude(1, 4_000));
-      for (let left = 1 + dice.below(4); left > 0; left--) {
-        await world.run(dice.magnitude(0.5, 200));
-        this.#inject();
-      }
-      if (dice.chance(0.2)) await this.#stall();
+      if (this.#busy === undefined) await this.#disturb();
+      else await this.#load();
       await this.#recover();
     }
     this.#start();
     await this.#recover();
     if (!violations.isOver) await this.#audit();
+  }
+
+  async #disturb(): Promise<void> {
+    const { world, dice } = this.#machine;
+    for (let left = 1 + dice.below(4); left > 0; left--) {
+      await world.run(dice.magnitude(0.5, 200));
+      this.#inject();
+    }
+    if (dice.chance(0.2)) await this.#stall();
+  }
+
+  /** Makes processes busy, and may kill one. A moderate load alone must fail no call or lock. */
+  async #load(): Promise<void> {
+    const { world, dice } = this.#machine;
+    await this.#recover();
+    const iterationMs = this.#busy?.iterationMs ?? drawIterationMs(dice);
+    this.#machine.note(`a busy process takes ${iterationMs} ms for each iteration`);
+    this.ledger.isStalled = iterationMs > MODERATE_ITERATION_MS;
+    for (const program of someOrAll(dice, this.#living)) {
+      this.#count('busy', program);
+      program.thread.beginLoad({ iterationMs, untilMs: Infinity, dice });
+    }
+    await world.run(this.#busy?.forMs ?? dice.between(15_000, 40_000));
+    if (dice.chance(0.5)) {
+      const victim = this.#victim();
+      this.ledger.isStalled = true;
+      this.#count('kill', victim);
+      victim?.kill();
+      await world.run(dice.between(0, 20_000));
+    }
+    for (const { thread } of this.#living) thread.endLoad();
+    await world.run(iterationMs);
   }
 
   #start(): void {

@@ -17,5 +17,8 @@ export type ChildCommand =
   | { readonly type: 'routes'; readonly routes: Routes }
   /** Blocks the process's event loop for `forMs`. */
   | { readonly type: 'stall'; readonly forMs: number }
+  /** Blocks each iteration of the event loop for `iterationMs`, until `forMs` or `endLoad`. */
+  | { readonly type: 'beginLoad'; readonly iterationMs: number; readonly forMs: number }
+  | { readonly type: 'endLoad' }
   /** A call that the node itself handles, in `own-machine/node-main.ts`. */
   | RpcCall;

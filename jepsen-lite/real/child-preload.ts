@@ -9,6 +9,7 @@ import os from 'node:os';
 import timers from 'node:timers';
 import { unreachable } from '../../src/base/index.ts';
 import { ROUTES_VARIABLE, type ChildCommand, type Routes } from './child-command.ts';
+import { beginLoad, block } from './child-load.ts';
 
 const platformNow = performance.now.bind(performance);
 const platformTimeout = globalThis.setTimeout;
@@ -21,6 +22,7 @@ let sinceMs = shownMs;
 let isFallingAsleep = false;
 let asleepMs = 0;
 let readAtMs = shownMs;
+let endLoad: (() => void) | undefined;
 
 /** A shorter gap between two readings is not a sleep. A node reads the clock with every tick. */
 const MIN_SLEEP_MS = 100;
@@ -61,7 +63,14 @@ function obey(command: ChildCommand): void {
       ({ routes } = command);
       return;
     case 'stall':
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs);
+      block(command.forMs);
+      return;
+    case 'beginLoad':
+      endLoad?.();
+      endLoad = beginLoad(command.iterationMs, command.forMs);
+      return;
+    case 'endLoad':
+      endLoad?.();
       return;
     case 'call':
       return;

@@ -10,6 +10,7 @@ const GROUPS = [
   'member',
   'address',
   'memory',
+  'busy',
 ] as const;
 
 export type FaultGroup = (typeof GROUPS)[number];
@@ -25,6 +26,7 @@ const KINDS: Readonly<Record<FaultGroup, readonly Fault['type'][]>> = {
   member: ['membership', 'transfer'],
   address: ['address'],
   memory: ['fullMemory'],
+  busy: ['busy'],
 };
 
 export function kindsOf(groups: readonly FaultGroup[]): ReadonlySet<Fault['type']> {

@@ -89,6 +89,7 @@ export class FaultInjector implements Injector {
         return nothing(SIMULATED_ONLY);
       case 'upgrade':
       case 'crash':
+      case 'busy':
       case 'pause':
       case 'clockRate':
       case 'clockJump':
@@ -117,6 +118,9 @@ export class FaultInjector implements Injector {
         return this.#crash(id, fault);
       case 'pause':
         return this.#pause(id, fault);
+      case 'busy':
+        cluster.send(id, { type: 'beginLoad', iterationMs: fault.iterationMs, forMs: fault.forMs });
+        return { targets: [id], undo: () => cluster.send(id, { type: 'endLoad' }) };
       case 'clockRate': {
         const { rate } = fault;
         cluster.send(id, { type: 'clockRate', rate });

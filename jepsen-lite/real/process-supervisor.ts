@@ -210,6 +210,7 @@ export class ProcessSupervisor {
     await this.endPause(id);
     if (diskFaults.heal(id)) observer.timeline(id).disk(now(), 'ok');
     cluster.send(id, { type: 'clockRate', rate: 1 });
+    cluster.send(id, { type: 'endLoad' });
     if (slot.isInitialMember) this.start(id);
   }
 

@@ -1,5 +1,6 @@
 /** Draws the faults of one round on real processes. */
 import { drawMoveOfAll } from '../faults/addresses.ts';
+import { drawBusyNodes } from '../faults/busy.ts';
 import { drawFaults } from '../faults/draw-faults.ts';
 import type { FaultTargets } from '../faults/fault-targets.ts';
 import type { Fault } from '../faults/fault.ts';
@@ -34,6 +35,9 @@ export function drawRound(
     // Fill the memory only once, so that writes are accepted during most of the round.
     mixed.push(...drawFullMemory(diceFor('memory in'), targets).slice(0, 1));
   }
+  // Few calls complete under load, so beside other groups only every third round has it.
+  if (groups.includes('busy') && (groups.length === 1 || round % 3 === 2))
+    mixed.push(...drawBusyNodes(diceFor('load in'), targets));
   // Only every other round has a reinstall, since no other disk may be lost in such a round.
   if (!groups.includes('member') || !can.reinstall || round % 2 === 1) return mixed;
   const node = diceFor('reinstall in').pick(targets.nodes);

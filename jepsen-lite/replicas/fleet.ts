@@ -1,4 +1,5 @@
 /** The processes of a service, with its discovery and its checks. */
+import { GrowingTimeouts, setSilenceTimer } from '../../src/base/index.ts';
 import type { Offer, OfferResult } from '../../src/transport/index.ts';
 import type { RandomSource } from '../simulation/random.ts';
 import { ignore } from '../simulation/unobserved.ts';
@@ -42,6 +43,10 @@ export class Fleet implements FleetView {
   /** Called when the connections of clients to an address break. */
   readonly onReset: Set<(address: string) => void> = new Set();
   onReady: (replica: SimulatedReplica) => void = ignore;
+  /** They grow as over TCP, but only where one of the two processes is busy. */
+  readonly #responseTimeouts = new GrowingTimeouts(RESPONSE_TIMEOUT_MS, {
+    now: () => this.world.now,
+  });
 
   constructor(site: Site, scenario: Scenario, letter: string) {
     this.letter = letter;
@@ -98,8 +103,14 @@ export class Fleet implements FleetView {
    */
   send(from: SimulatedReplica, to: string, offer: Offer, done: (r: OfferResult) => void): void {
     const { world, network } = this;
+    const [route, sentAtMs] = [`${from.setup.name}>${to}`, world.now];
+    const timeoutMs = this.dark.has(to) ? CONNECT_TIMEOUT_MS : this.#responseTimeouts.ms(route);
+    const isBusy = from.incarnation.isBusy || this.running.get(to)?.incarnation.isBusy === true;
     let isOpen = true;
     const settle = (result: OfferResult): void => {
+      cancelTimer();
+      if (isOpen && isBusy)
+        this.#responseTimeouts.took(route, Math.min(timeoutMs, world.now - sentAtMs));
       if (isOpen) done(result);
       isOpen = false;
     };
@@ -107,8 +118,9 @@ export class Fleet implements FleetView {
       const delayMs = network.latencyMs(world.random) + this.responseDelayMs * world.random();
       world.after(delayMs, () => from.incarnation.run(() => settle(result)));
     };
-    const timeoutMs = this.dark.has(to) ? CONNECT_TIMEOUT_MS : RESPONSE_TIMEOUT_MS;
-    from.incarnation.setTimer(timeoutMs, () => settle({ reason: 'timeout', isRejected: false }));
+    const cancelTimer = setSilenceTimer(from.incarnation, timeoutMs, () =>
+      settle({ reason: 'timeout', isRejected: false }),
+    );
     world.after(network.latencyMs(world.random), () => {
       const target = this.running.get(to) ?? this.neighbor?.running.get(to);
       if (target === undefined) {

@@ -2,6 +2,8 @@
 import { messageOf, unreachable, handOverLateMs } from '../../src/base/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { Violation } from '../simulation/run-record.ts';
+import { busyService, peakOf } from './busy/peak.ts';
+import { BusyTrial } from './busy/trial.ts';
 import { Clients } from './clients.ts';
 import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
@@ -13,7 +15,7 @@ import { OUTAGES, recover, type Stage } from './outages.ts';
 import { HAND_OVER_MS } from './process.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
 import { BALLAST, drawScenario, healsItself } from './scenario.ts';
-import type { Change, Deploy, Scenario, Step } from './scenario.ts';
+import type { Change, Deploy, Peak, Scenario, Step } from './scenario.ts';
 import { Site } from './site.ts';
 
 const POLL_INTERVAL_MS = 200;
@@ -32,6 +34,8 @@ export interface ReplicaRunOptions {
   readonly seed: number;
   /** Replaces parts of the scenario that the seed draws. */
   readonly scenario?: Partial<Scenario>;
+  /** Gives the run the fault `busy` whatever its seed, and replaces drawn parts of it. */
+  readonly busy?: Partial<Peak>;
   /** Receives the events of the run, and the log lines of all replicas. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -51,7 +55,12 @@ export interface ReplicaRunResult {
 /** Runs one seed. A violation is reported in the result, not as a rejection. */
 export async function runReplicas(options: ReplicaRunOptions): Promise<ReplicaRunResult> {
   const { seed, print } = options;
-  const scenario = { ...drawScenario(seed), ...options.scenario };
+  const peak = peakOf(seed, options.busy);
+  const scenario = {
+    ...drawScenario(seed),
+    ...(peak && busyService(seed, peak)),
+    ...options.scenario,
+  };
   const site = new Site(seed, scenario, print);
   const fleet = new Fleet(site, scenario, 'r');
   const run = new ReplicaRun(fleet);
@@ -216,6 +225,9 @@ class ReplicaRun {
         return await firstStart(this.#stage(), change.obstacle);
       case 'badRelease':
         return await badRelease(this.#stage(), change);
+      case 'busy':
+        this.faults += 1;
+        return await new BusyTrial(this.#stage(), change).run();
       case 'reboot':
         return await reboot(this.#stage());
       case 'scale':

@@ -13,6 +13,7 @@ export type Change =
   | { readonly type: 'create'; readonly obstacle?: 'oldProcesses' | 'blindReplica' }
   | Deploy
   | BadRelease
+  | Peak
   /** A replica on a persistent store stops, and returns after a second of three has died. */
   | { readonly type: 'reboot' }
   | { readonly type: 'scale'; readonly size: number }
@@ -61,6 +62,17 @@ export interface BadRelease {
   readonly minReadyMs: number;
   /** The deploy is rolled back this long after the first crash. */
   readonly rollbackMs: number;
+}
+
+/** The fault `busy` alone, and one event that the service must outlast. */
+export interface Peak {
+  readonly type: 'busy';
+  readonly iterationMs: number;
+  /** Which replicas are busy, by their roles when their load begins. */
+  readonly on: 'all' | 'leader' | 'followers' | 'some';
+  /** How long the load lasts before the event. Only `killAfter` ends the load first. */
+  readonly forMs: number;
+  readonly event: 'killDuring' | 'killAfter' | 'deploy' | 'scale';
 }
 
 export interface Step {

@@ -19,6 +19,7 @@ const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
   holderPause: 'pauses of lock holders',
   clientCut: 'cut client connections',
   clockRate: 'clocks that run fast or slow',
+  busy: 'busy processes',
   clockJump: 'clock jumps',
   clockLeap: 'clocks that leap alone',
   disk: 'bad disks',

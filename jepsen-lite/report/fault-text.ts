@@ -1,6 +1,12 @@
 /** Faults in words, and the families that decide their colours in reports. */
 import { unreachable } from '../../src/base/unreachable.ts';
-import type { DirectedLink, DiskFault, Fault, PartitionShape } from '../faults/fault.ts';
+import type {
+  CrashFault,
+  DirectedLink,
+  DiskFault,
+  Fault,
+  PartitionShape,
+} from '../faults/fault.ts';
 import type { InjectedFault } from '../simulation/run-record.ts';
 
 export type FaultFamily = 'network' | 'process' | 'clock' | 'disk' | 'membership' | 'client';
@@ -14,6 +20,7 @@ export const FAULT_FAMILIES: Readonly<Record<Fault['type'], FaultFamily>> = {
   crash: 'process',
   powerLoss: 'process',
   pause: 'process',
+  busy: 'process',
   clientPause: 'client',
   holderPause: 'client',
   clientCut: 'client',
@@ -89,12 +96,13 @@ export function faultName(fault: Fault): string {
     case 'dns':
       return fault.fails ? 'DNS fails' : 'slow DNS';
     case 'crash':
-      if (!fault.power) return 'crash';
-      return fault.isKill ? 'silent crash' : 'power lost';
+      return crashName(fault);
     case 'powerLoss':
       return fault.isKill ? 'all are killed' : 'all lose power';
     case 'clientPause':
       return fault.asleep === true ? 'client sleeps' : 'client pauses';
+    case 'busy':
+      return 'busy';
     case 'holderPause':
       return 'holder pauses';
     case 'clientCut':
@@ -166,6 +174,8 @@ export function faultDetail(fault: Fault): string {
       return `${fault.delayMs} ms late${fault.bytesPerMs ? `, ${fault.bytesPerMs} B/ms` : ''}`;
     case 'dns':
       return `${fault.delayMs} ms a lookup`;
+    case 'busy':
+      return `${fault.iterationMs} ms an iteration`;
     case 'crash':
       return fault.whilePending ? 'during a write' : '';
     case 'disk':
@@ -210,6 +220,11 @@ function linksText(links: readonly DirectedLink[]): string {
   const texts = links.slice(0, MAX_LINKS).map(([from, to]) => `${from} → ${to}`);
   const rest = links.length - texts.length;
   return texts.join(', ') + (rest > 0 ? ` and ${rest} more` : '');
+}
+
+function crashName(fault: CrashFault): string {
+  if (!fault.power) return 'crash';
+  return fault.isKill ? 'silent crash' : 'power lost';
 }
 
 function diskName({ how }: DiskFault): string {

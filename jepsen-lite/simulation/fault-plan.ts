@@ -3,6 +3,7 @@ import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { drawAddressChanges } from '../faults/addresses.ts';
 import { drawApplyFaults } from '../faults/failing-apply.ts';
 import { drawBackups } from '../faults/backups.ts';
+import { drawBusyNodes } from '../faults/busy.ts';
 import { drawCertificateFaults } from '../faults/certificates.ts';
 import { drawCopies } from '../faults/copies.ts';
 import { drawCutOffNodes, drawDnsFaults } from '../faults/dialing.ts';
@@ -115,6 +116,7 @@ function drawOfExtras(
   if (extras.includes('slowLinks')) {
     faults.push(...drawSlowLinks(random('slowLinks'), targets));
   }
+  if (extras.includes('busy')) faults.push(...drawBusyNodes(random('busy'), targets));
   if (extras.includes('names')) faults.push(...drawDnsFaults(random('names'), targets));
   if (extras.includes('cutOffNodes')) faults.push(...drawCutOffNodes(random('cut off'), targets));
   if (extras.some((extra) => REPEATS.includes(extra))) {

@@ -11,6 +11,7 @@ import {
 import { LEADER } from '../faults/fault.ts';
 import type {
   ClientCutFault,
+  BusyFault,
   ClockLeapFault,
   DirectedLink,
   DnsFault,
@@ -34,6 +35,7 @@ import type { InjectedFault, NodeDisk } from './run-record.ts';
 
 /** A crash that should hit an unfinished write polls for one this many times. */
 const PENDING_POLLS = 40;
+import { RandomSource } from './random.ts';
 import { startRepeats } from './repeats.ts';
 
 /**
@@ -188,6 +190,7 @@ export class FaultInjector {
       case 'settings':
       case 'upgrade':
       case 'crash':
+      case 'busy':
       case 'pause':
       case 'clockRate':
       case 'clockJump':
@@ -246,7 +249,7 @@ export class FaultInjector {
     if (host === undefined) return nothing('there is no leader');
     const { id, clock } = host;
     const wasUp = host.node !== undefined;
-    const mayStall = ['pause', 'disk', 'frozenOwner'].includes(fault.type);
+    const mayStall = ['pause', 'busy', 'disk', 'frozenOwner'].includes(fault.type);
     if (mayStall && this.#operator.copies.original === id)
       return nothing(`a copy of ${id} is running`);
     switch (fault.type) {
@@ -254,6 +257,8 @@ export class FaultInjector {
         return this.#crash(host, fault.whilePending, fault.power);
       case 'pause':
         return this.#pause(host, fault);
+      case 'busy':
+        return this.#load(host, fault);
       case 'clockRate':
         clock.rate = fault.rate;
         return {
@@ -390,6 +395,14 @@ export class FaultInjector {
     const names = this.#names().filter((id) => this.#cluster.at(id).node !== undefined);
     for (const id of names) this.#operator.end(id, true);
     return { targets: names, undo: () => names.forEach((id) => this.#cluster.start(id)) };
+  }
+
+  #load({ id, node }: SimulatedHost, fault: BusyFault): Effect {
+    if (node === undefined) return nothing(`${id} is down`);
+    const { incarnation } = node;
+    const dice = new RandomSource(() => incarnation.random());
+    incarnation.beginLoad({ iterationMs: fault.iterationMs, untilMs: this.#endOf(fault), dice });
+    return { targets: [id], undo: () => {} };
   }
 
   #pause({ id, node, timeline }: SimulatedHost, fault: PauseFault): Effect {

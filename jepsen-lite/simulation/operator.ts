@@ -337,6 +337,7 @@ export class Operator implements DiskKnowledge {
     this.#certify(host);
     if (node === undefined) this.#cluster.start(id);
     else node.incarnation.endPause();
+    node?.incarnation.endLoad();
     timeline.life(this.#cluster.world.now, 'up');
   }
 }

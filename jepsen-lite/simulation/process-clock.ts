@@ -1,6 +1,7 @@
 /** The clock and timers of one node or client process, from its start to its end. */
 import type { Environment, LogLevel } from '../../src/node/index.ts';
 import { MachineClock } from '../../src/system/index.ts';
+import { BusyLoop, type Load, type Phase } from './busy-loop.ts';
 import type { World } from './world.ts';
 
 /**
@@ -83,6 +84,7 @@ export class SimulatedProcess implements Environment {
   #asleepMs = 0;
   /** The reading of `clock` when the machine fell asleep; undefined while it is awake. */
   #asleepSinceMs: number | undefined = undefined;
+  #busyLoop: BusyLoop | undefined = undefined;
   #over = false;
   #waiting: (() => void)[] = [];
   /** The process is paused, and its events wait, until this time. */
@@ -157,8 +159,32 @@ export class SimulatedProcess implements Environment {
     this.#leaptMs[clock] += byMs;
   }
 
-  /** Runs the callback now, or after a pause; never after the end of the process. */
-  run(callback: () => void): void {
+  /** Makes each iteration of the event loop long. It replaces an earlier load. */
+  beginLoad(load: Load): void {
+    if (this.isBusy) this.#busyLoop!.load = load;
+    else this.#busyLoop = new BusyLoop(this.#world, load, (step) => this.#whenAwake(step));
+  }
+
+  /** Ends the load after the current iteration. */
+  endLoad(): void {
+    const loop = this.#busyLoop;
+    if (loop !== undefined) loop.load = { ...loop.load, untilMs: this.#world.now };
+  }
+
+  get isBusy(): boolean {
+    return !this.#over && this.#busyLoop?.isRunning === true;
+  }
+
+  /**
+   * Runs the callback now, after a pause, or when a busy process next begins this phase. It never
+   * runs after the end of the process.
+   */
+  run(callback: () => void, phase: Phase = 'poll'): void {
+    if (this.isBusy) this.#busyLoop!.enqueue(phase, callback);
+    else this.#whenAwake(callback);
+  }
+
+  #whenAwake(callback: () => void): void {
     if (this.#over) return;
     // Events that are already waiting come first.
     if (this.stalledUntil > this.#world.now || this.#waiting.length > 0) this.#wait(callback);
@@ -229,11 +255,12 @@ export class SimulatedProcess implements Environment {
   /** Schedules an event after about this delay on the process's own clock. */
   #after(delayMs: number, callback: () => void): void {
     const waitMs = Math.max(delayMs > 0 ? LEAST_WAIT_MS : 0, delayMs / this.clock.rate);
-    this.#world.after(waitMs, () => this.run(callback));
+    this.#world.after(waitMs, () => this.run(callback, 'timers'));
   }
 
   defer(callback: () => void): void {
-    this.#world.defer(() => this.run(callback));
+    if (this.isBusy) this.run(callback, 'check');
+    else this.#world.defer(() => this.run(callback, 'check'));
   }
 
   random(): number {

@@ -93,6 +93,7 @@ const fault: z.ZodType<Fault> = z.discriminatedUnion('type', [
     how: z.enum(['reset', 'frame', 'corrupt', 'silence']),
   }),
   z.object({ type: z.literal('clockRate'), ...onNode, rate: z.number().positive() }),
+  z.object({ type: z.literal('busy'), ...onNode, iterationMs: z.number().min(1) }),
   z.object({ type: z.literal('clockJump'), ...onNode, byMs: ms }),
   z.object({
     type: z.literal('clockLeap'),

@@ -57,6 +57,7 @@ const FAULTS: Readonly<Record<Fault['type'], readonly Fault[]>> = {
   ],
   powerLoss: [{ type: 'powerLoss', ...when }],
   pause: [{ type: 'pause', ...when, node }],
+  busy: [{ type: 'busy', ...when, node, iterationMs: 60 }],
   clientPause: [{ type: 'clientPause', ...when, client: 1 }],
   clientCut: [{ type: 'clientCut', ...when, client: 0, how: 'reset' }],
   clockRate: [{ type: 'clockRate', ...when, node, rate: 0.5 }],

@@ -1,6 +1,8 @@
 /** Which story a seed has, and what happens before and after it. */
+import { busyService } from '../busy/peak.ts';
+import { BusyTrial } from '../busy/trial.ts';
 import { HAND_OVER_MS } from '../process.ts';
-import type { Scenario } from '../scenario.ts';
+import type { Peak, Scenario } from '../scenario.ts';
 import { disturbStorage, start } from './acts.ts';
 import type { Platform } from './platform.ts';
 import { blueGreen, cutOff, newName, oldDisks, otherSecret, ownerReturns } from './rivals.ts';
@@ -14,6 +16,8 @@ interface Story {
   readonly run: (stage: BackupStage) => Promise<Group>;
   readonly scenario?: Partial<Scenario>;
   readonly platform?: Partial<Platform>;
+  /** Whether the storage has no faults, and the processes stop without a drain. */
+  readonly isUndisturbed?: boolean;
 }
 
 const STORIES: readonly Story[] = [
@@ -43,14 +47,27 @@ export function storyOf(seed: number): Story {
   return STORIES[seed % STORIES.length]!;
 }
 
+/** The story of a seed with the fault `busy`. */
+export function busyStory(seed: number, peak: Peak): Story {
+  async function busy(stage: BackupStage): Promise<Group> {
+    await new BusyTrial({ ...stage.blue, until: stage.until.bind(stage) }, peak).run();
+    stage.checkClusterLasts('a peak of load');
+    return stage.blue;
+  }
+  const platform = { limitsStarts: false };
+  return { run: busy, scenario: busyService(seed, peak), platform, isUndisturbed: true };
+}
+
 /** Starts the service, and lets it go through the story. */
-export async function play(stage: BackupStage, { run }: Story): Promise<void> {
+export async function play(stage: BackupStage, { run, isUndisturbed }: Story): Promise<void> {
   const { dice } = stage.site;
   await stage.serves(start(stage.blue));
   if (stage.isOver) return;
   await stage.pass(dice.between(0, 5_000));
-  stage.drainMs = dice.pick([0, 0, 2_000, 10_000, HAND_OVER_MS]);
-  if (dice.chance(0.5)) disturbStorage(stage);
+  if (isUndisturbed !== true) {
+    stage.drainMs = dice.pick([0, 0, 2_000, 10_000, HAND_OVER_MS]);
+    if (dice.chance(0.5)) disturbStorage(stage);
+  }
   stage.blue.fleet.met(run.name);
   stage.blue.fleet.note(`story: ${run.name}, with drains of up to ${stage.drainMs} ms`);
   await stage.serves(await run(stage));

@@ -1,9 +1,10 @@
 /** A simulated run of identical replicas with automatic backups. */
+import { peakOf } from '../busy/peak.ts';
 import type { ReplicaRunOptions, ReplicaRunResult } from '../run.ts';
 import { drawScenario, type Scenario } from '../scenario.ts';
 import { Site } from '../site.ts';
 import { drawPlatform } from './platform.ts';
-import { play, storyOf } from './play.ts';
+import { busyStory, play, storyOf } from './play.ts';
 import { BackupStage } from './stage.ts';
 
 /** Ticks and heartbeats take most of a run's time. */
@@ -28,7 +29,8 @@ function scenarioOf(seed: number): Scenario {
 /** Runs one seed. A violation is reported in the result, not as a rejection. */
 export async function runBackups(options: ReplicaRunOptions): Promise<ReplicaRunResult> {
   const { seed, print } = options;
-  const story = storyOf(seed);
+  const peak = peakOf(seed, options.busy);
+  const story = peak === undefined ? storyOf(seed) : busyStory(seed, peak);
   const platform = { ...drawPlatform(seed), ...story.platform };
   const scenario = { ...scenarioOf(seed), ...story.scenario, ...options.scenario };
   const site = new Site(seed, scenario, print);

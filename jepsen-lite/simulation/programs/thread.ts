@@ -1,6 +1,7 @@
 /** A thread that runs a user's code. */
 import type { TimerSource } from '../../../src/system/index.ts';
 import { HASTE, LONG_TIMER_MS } from '../../workloads/holds/programs.ts';
+import type { Phase } from '../busy-loop.ts';
 import { SimulatedProcess } from '../process-clock.ts';
 import type { World } from '../world.ts';
 
@@ -37,14 +38,19 @@ export class ProgramThread extends SimulatedProcess {
     return super.setTimer(isShortened ? delayMs / HASTE : delayMs, callback);
   }
 
-  override run(callback: () => void): void {
+  override defer(callback: () => void): void {
+    if (this.#follows()?.isBusy === true) this.run(callback, 'check');
+    else super.defer(callback);
+  }
+
+  override run(callback: () => void, phase?: Phase): void {
     const runHere = (): void =>
       super.run(() => {
         this.world.wakeFully();
         callback();
-      });
+      }, phase);
     const followed = this.#follows();
     if (followed === undefined) runHere();
-    else followed.run(runHere);
+    else followed.run(runHere, phase);
   }
 }
