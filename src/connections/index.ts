@@ -5,8 +5,7 @@ export type { ConnectionLimits } from './limits.ts';
 export { GROUP_SIZE } from './paced-requests.ts';
 export { SMALL_MESSAGE_BYTES, type PacedWork } from './paced-work.ts';
 export { Port, type PortTls } from './port.ts';
-export { connectionOf } from './by-socket.ts';
-export type { TrackedConnection } from './tracked-connection.ts';
+export { connectionOf, type TrackedConnection } from './tracked-connection.ts';
 export { ConnectionTracker } from './tracker.ts';
 export type {
   BodyPart,

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { GrowingTimeouts } from '../base/index.ts';
+import { InvariantError } from '../base/index.ts';
 import { queueMicrotask } from '../system/index.ts';
 import { MAX_HELLO_BYTES } from '../wire/index.ts';
-import { bySocket } from './by-socket.ts';
 import { deadlineMs, timeoutReason, WaitClock } from './deadlines.ts';
 import type { Activity, DisconnectCause, Phase, Protocol, ProtocolHandler } from './handler.ts';
 import type { ConnectionLimits } from './limits.ts';
@@ -54,6 +54,15 @@ interface Tally {
   /** The bytes of watch events that wait to be encoded. They count against the backlog budget. */
   eventBytes: number;
   heapBytes: number;
+}
+
+const bySocket = new WeakMap<Socket, TrackedConnection>();
+
+/** The connection of a socket that a `Port` or a `ConnectionTracker` has accepted. */
+export function connectionOf(socket: Socket): TrackedConnection {
+  const connection = bySocket.get(socket);
+  if (connection === undefined) throw new InvariantError('a socket was not accepted by a tracker');
+  return connection;
 }
 
 /** One accepted connection, from its first byte until its socket is closed. */

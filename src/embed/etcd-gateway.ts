@@ -1,18 +1,12 @@
 /** Connects the etcd gateway to a node, which serves it on its own port. */
-import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import type { EtcdApiServer, EtcdNode } from '../gateways/etcd/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, GatewayBackpressure, type RunningServer } from '../server/index.ts';
+import { isEtcdOn } from './etcd-option.ts';
 import { onDemand } from './on-demand.ts';
-
-/** @throws HoldfastError `invalid-argument` unless the option `etcd` is a boolean or absent */
-export function isEtcdOn(option: unknown = false): boolean {
-  if (typeof option === 'boolean') return option;
-  throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
-}
 
 /**
  * Loads and creates the etcd server; undefined unless the option is on.

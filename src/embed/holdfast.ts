@@ -3,7 +3,7 @@ import type { RegistryOptions } from '../client/index.ts';
 import { registrySettings } from '../client/values/settings.ts';
 import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
 import { memberTls } from './embedded-node.ts';
-import { isEtcdOn } from './etcd-gateway.ts';
+import { isEtcdOn } from './etcd-option.ts';
 import { exposureCheck, type SecretOptions } from './exposure.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { checkMachine } from './machine-option.ts';
