@@ -7,7 +7,7 @@ const bugs: readonly Mutant[] = [
     breaks: 'the end of a nested hold releases the lock',
     file: 'src/client/locks/transitions.js',
     text: 'if (isPinned(entry, token))',
-    replacement: 'if (false)',
+    replacement: "if (isPinned(entry, token) && (kind !== 'function' || grant?.phase !== 'held'))",
   },
   {
     id: 'hold-unfenced',

@@ -88,6 +88,8 @@ test('[JEPSEN-480] it finds the planted bugs of jobs', inThird(1), async () => {
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   const lines = stdout.trim().split('\n').slice(0, -1);
   const found = lines.map((line) => JSON.parse(line).outcome.check);
-  assert.deepEqual(found, Array(ids.length).fill('queues'), stderr);
+  // A queue that is withheld for good keeps the workload from ending, before its checker runs.
+  const expected = ids.map((id) => (id === 'job-suspicion' ? 'liveness' : 'queues'));
+  assert.deepEqual(found, expected, stderr);
   assert.equal(code, 0);
 });

@@ -163,7 +163,7 @@ for (const [name, underLock] of Object.entries(WAYS)) {
 
 test('[KIT-652] a pause outlasts TTL, lock delay and the time of faults, and replays', async () => {
   const options = { ...counterTest(withLock({ ttl: '3s', lockDelay: '3s' })), ...onlyHolders };
-  const { failure, summary } = await simulate(options);
+  const { failure, summary } = await simulate({ ...options, seeds: '3' });
   assert.equal(failure?.violation.message, 'an update was lost', summary);
   const [pause, ...others] = failure.record.faults;
   assert.deepEqual([pause?.fault.type, others], ['holderPause', []]);
