@@ -88,8 +88,8 @@ const ISOLATED_AREAS = /^test\/(process|examples)\//;
 /** Most tests of these areas run on virtual time: see `runner/async-hook.mjs`. */
 const UNTRACKED_AREAS =
   /^test\/(budgets|client|jepsen-lite|machine|node|raft|registry|replay|replica|server)\//;
-/** A file that measures or collects the heap gets its own process, too. */
-const MEASURES_HEAP = /--expose-gc|collected-stores/;
+/** So does a file that measures or collects the heap, or counts the listeners of its process. */
+const MEASURES_PROCESS = /--expose-gc|collected-stores|process\.listenerCount/;
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
 const LIMIT_S = 10 * 60;
 const LONG_LIMIT_S = 30 * 60;
@@ -109,7 +109,7 @@ const isSlow = (path) => stageOf(path, times) !== 'test';
 const hasUsualForm = (path) => process.env.HOLDFAST_LONG !== '1' || isSlow(path);
 
 function described(path) {
-  const isIsolated = ISOLATED_AREAS.test(path) || MEASURES_HEAP.test(readFileSync(path, 'utf8'));
+  const isIsolated = ISOLATED_AREAS.test(path) || MEASURES_PROCESS.test(readFileSync(path, 'utf8'));
   const stored = hasUsualForm(path) ? times[path] : undefined;
   return { path, isIsolated, seconds: stored ?? (isIsolated ? UNKNOWN_ISOLATED_S : UNKNOWN_S) };
 }
@@ -121,7 +121,7 @@ function isWanted(path) {
   const stage = stageOf(path, times);
   if (isExtreme) return stage === 'extremes';
   if (stage === 'test') {
-    return !isLong || (!isQuick && readFileSync(path, 'utf8').includes('HOLDFAST_LONG'));
+    return !isLong || (!isQuick && /HOLDFAST_LONG|IS_FULL/.test(readFileSync(path, 'utf8')));
   }
   if (isLong) return stage === 'long';
   return wanted.some((part) => !isQuick || path.endsWith(`${part}.test.ts`));

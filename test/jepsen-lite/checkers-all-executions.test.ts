@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LEVELS } from '../../jepsen-lite/checkers/transactions/anomaly.ts';
 import { transactions } from '../../jepsen-lite/checkers/transactions/transactions.ts';
+import { IS_FULL } from '../support/forms.ts';
 import { isAllowed } from './support/all-executions.ts';
 import { typeOf } from './support/operations.ts';
 import { oneOf, randomOf } from './support/small-histories.ts';
 import { blindWrites, smallTransactions } from './support/small-transactions.ts';
 
-const IS_LONG = process.env.HOLDFAST_LONG !== undefined;
-const HISTORIES = Number(process.env.HOLDFAST_HISTORIES ?? (IS_LONG ? 20_000 : 2_000));
+const HISTORIES = Number(process.env.HOLDFAST_HISTORIES ?? (IS_FULL ? 20_000 : 2_000));
 
 test('[CHECK-412] small histories get the verdict of all executions, at every level', (t) => {
   const illegal = new Map(LEVELS.map((level) => [level, 0]));

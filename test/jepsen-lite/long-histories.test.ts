@@ -7,9 +7,10 @@ import { test } from 'node:test';
 import { register } from '../../jepsen-lite/checkers/register.ts';
 import type { Verdict } from '../../jepsen-lite/checkers/verdict.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
+import { IS_FULL } from '../support/forms.ts';
 import { afterwards, longHistory } from './support/long-histories.ts';
 
-const OPERATIONS = process.env.HOLDFAST_LONG === undefined ? 10_000 : 100_000;
+const OPERATIONS = IS_FULL ? 100_000 : 10_000;
 
 /** The verdict that the checker reaches before it has read the clock this many times. */
 function verdictWithin(history: readonly Operation[], looks: number): Verdict {

@@ -8,6 +8,7 @@ import { SortedMap, StateMap } from '../../src/machine/index.ts';
 import { Hasher } from '../../src/registry/hash-tree/tree-hash.ts';
 import type { MachineCall, Revision } from '../../src/registry/index.ts';
 import { responseOf, resultOf, Rig } from '../registry/rig.ts';
+import { IS_FULL } from '../support/forms.ts';
 
 type Target = 'paid' | 'refunded' | 'sorted';
 type Change =
@@ -111,7 +112,7 @@ for (const [name, changes] of Object.entries(SAMPLES)) {
         }
       }
     });
-    fc.assert(property, { numRuns: process.env['HOLDFAST_LONG'] === undefined ? 15 : 1000 });
+    fc.assert(property, { numRuns: IS_FULL ? 1000 : 15 });
     assert.ok(equalPairs > 20, `only ${equalPairs} pairs had equal net changes`);
   });
 }

@@ -16,8 +16,9 @@ import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { type CommandContext, StateMap } from '../../src/machine/index.ts';
 import { encodeCommand, encodeMessage, QueryKind } from '../../src/machine/messages.ts';
 import { responseOf, bytes, Rig, textOf } from '../registry/rig.ts';
+import { IS_FULL } from '../support/forms.ts';
 
-const RUNS = process.env['HOLDFAST_LONG'] === undefined ? 5 : 100;
+const RUNS = IS_FULL ? 100 : 5;
 const SESSIONS = 3;
 /** Replaced by the holder of the lock. */
 const NO_HOLDER = { session: 0 as SessionId, token: 0 as FencingToken };

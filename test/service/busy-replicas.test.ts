@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { IS_FULL } from '../support/forms.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { thirdOf } from '../support/thirds.ts';
 import { prints, Project, until, type Child } from './one-machine/project.ts';
-import { IS_FULL } from './stores/directory.ts';
 
 const PROGRAM = resolve('test/service/busy/program.mjs');
 const ITERATIONS_MS = IS_FULL ? [300, 600, 1_000, 2_000] : [300, 2_000];

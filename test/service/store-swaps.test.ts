@@ -4,9 +4,10 @@ import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../src/index.ts';
 import { storeKindsIn } from '../../src/log-store/data-directory.ts';
+import { IS_FULL } from '../support/forms.ts';
 import { freeAddresses } from '../support/ports.ts';
 import { Project, until } from './one-machine/project.ts';
-import { IS_FULL, TOUR } from './stores/directory.ts';
+import { TOUR } from './stores/directory.ts';
 
 const SHOP = resolve('test/service/stores/shop.mjs');
 const HOLDFAST = resolve('bin/holdfast.js');

@@ -19,8 +19,6 @@ import { ServiceStore, type StoreOption } from '../../../src/stores/service-stor
 
 /** Beginning with the file store, these make each of the six swaps once. */
 export const TOUR: readonly DurableKind[] = ['sqlite', 'level', 'file', 'level', 'sqlite', 'file'];
-export const IS_FULL: boolean =
-  process.env['HOLDFAST_LONG'] === '1' && process.env['TEST_QUICK'] !== '1';
 
 export class Directory {
   readonly root: string = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-stores-')));
