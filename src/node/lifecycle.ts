@@ -83,6 +83,7 @@ export class Lifecycle {
       sentAs: (command) => stateMachine.sentAs?.(command) ?? command,
       post: (completion) => this.#scheduler.post(completion),
       schedule: () => this.#scheduler.schedule(),
+      hurry: () => this.#progress.mainLoop?.queued(),
     };
   }
 

@@ -71,6 +71,13 @@ export class MainLoop {
     else this.#scheduler.schedule();
   }
 
+  /** Called when a call is queued. A lone voter never hurries: its callers could starve all I/O. */
+  queued(): void {
+    if (this.#isHurried() && this.#engine.raft.membership.voters.length > 1) {
+      this.#scheduler.hurry();
+    }
+  }
+
   /**
    * In an overloaded process, waiting for more arrivals makes a follower's put a third slower, and
    * a leader's twice as slow. But a backlog must not be applied for 10 ms after each message.

@@ -204,6 +204,10 @@ export class Core {
     return this.options.electionTicks + this.slackTicks;
   }
 
+  responds(peer: { readonly lastReplyTick: number }): boolean {
+    return this.tickCount - peer.lastReplyTick < this.responseTicks;
+  }
+
   /** The value of `electionElapsed` at which this node campaigns. */
   get campaignTicks(): number {
     const { role, pace, electionTimeout } = this;

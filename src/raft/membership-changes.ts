@@ -101,7 +101,7 @@ function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId): boolean {
     core.membership.learners.includes(id) &&
     hasStore(memberOf(core.membership, id)!) &&
     progress.state.type === 'replicate' &&
-    core.tickCount - progress.lastReplyTick < core.responseTicks &&
+    core.responds(progress) &&
     progress.match >= role.catchUpMark &&
     progress.match >= role.termStart &&
     progress.match >= core.memberships.index

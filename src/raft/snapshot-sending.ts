@@ -25,7 +25,7 @@ export function startSnapshot(core: Core, to: NodeId, progress: Progress): void 
 export function requestSnapshotChunk(core: Core, to: NodeId, progress: Progress): void {
   const { state } = progress;
   if (state.type !== 'snapshot' || state.step !== 'idle') return;
-  if (core.tickCount - progress.lastReplyTick >= core.responseTicks) return;
+  if (!core.responds(progress)) return;
   state.step = 'reading';
   state.stepTick = core.tickCount;
   const { snapshot, offset } = state;

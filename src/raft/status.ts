@@ -17,7 +17,7 @@ function progressOf(core: Core): Record<NodeId, FollowerStatus> {
       next: progress.next,
       inflightMessages: progress.inflight.messages,
       inflightBytes: progress.inflight.bytes,
-      recentlyActive: core.tickCount - progress.lastReplyTick < core.responseTicks,
+      recentlyActive: core.responds(progress),
       learner: membership.learners.includes(id),
     },
   ]);

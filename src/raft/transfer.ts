@@ -97,7 +97,7 @@ export function bestSuccessor(core: Core, role: LeaderRole): NodeId | undefined 
   for (const id of core.membership.voters) {
     const progress = role.progress.get(id);
     if (progress === undefined) continue;
-    if (core.tickCount - progress.lastReplyTick >= core.responseTicks) continue;
+    if (!core.responds(progress)) continue;
     if (best === undefined || isSooner(core, progress, role.progress.get(best)!)) best = id;
   }
   return best;

@@ -73,7 +73,8 @@ export class CommitDelay {
       // Await nobody. Callers that leave meanwhile would also make the next delay a wasted one.
       this.#awaited = 0;
     }
-    if (this.#hasGathered()) return false;
+    // In a busy process, even the shortest timer takes a long iteration of the event loop.
+    if (this.#hasGathered() || (this.#runtime.stalls?.iterationMs ?? 0) > 0) return false;
     this.#since = now;
     this.#isOver = false;
     this.#cancelTimer = this.#runtime.environment.setTimer(MAX_DELAY_MS, () => {

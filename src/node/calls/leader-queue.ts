@@ -72,6 +72,7 @@ export class LeaderQueue {
   ): void {
     this.#push({ command, holder, done, batch: undefined, slot: 0, deadline, arrivedAt });
     this.#runtime.schedule();
+    if (this.#queue.length === 1) this.#runtime.hurry?.();
   }
 
   addForwarded(commands: readonly Uint8Array[], batch: ResultBatch, deadline: number): void {

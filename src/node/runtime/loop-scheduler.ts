@@ -73,6 +73,11 @@ export class LoopScheduler {
     });
   }
 
+  /** Runs an iteration once the present callback has returned, before the event loop goes on. */
+  hurry(): void {
+    void Promise.resolve().then(() => this.run());
+  }
+
   /** Runs the posted completions. The main loop calls this at fixed points of an iteration. */
   runCompletions(): void {
     const completions = this.#completions;

@@ -30,6 +30,8 @@ export interface Runtime {
   post(completion: () => void): void;
   /** Requests a loop iteration, to run after everything that has arrived so far. */
   schedule(): void;
+  /** Runs the scheduled iteration sooner if the process is overloaded. */
+  hurry?(): void;
 }
 
 /** The silence after which a peer counts as unresponsive. */
