@@ -1,11 +1,13 @@
 /**
- * Syncs SQLite's write-ahead log in the thread pool. SQLite itself would block the calling thread
+ * Syncs SQLite's write-ahead log in another thread. SQLite itself would block the calling thread
  * for the whole sync, and with it reads, heartbeats and all other callers.
  */
-import { closeSync, fdatasync, openSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
+import { LogWrites } from '../../src/log-store/index.ts';
 
 export class WalSync {
   readonly #path: string;
+  readonly #writes = new LogWrites();
   #file: number | undefined;
   #hasFailed = false;
 
@@ -29,12 +31,9 @@ export class WalSync {
     // Open the WAL lazily and keep it open: it exists from the first transaction until the database
     // is closed.
     const file = (this.#file ??= openSync(this.#path, 'r+'));
-    return new Promise((resolve, reject) => {
-      fdatasync(file, (error) => {
-        if (error === null) return resolve();
-        this.#hasFailed = true;
-        reject(error);
-      });
+    return this.#writes.sync(file).catch((error: unknown) => {
+      this.#hasFailed = true;
+      throw error;
     });
   }
 

@@ -32,3 +32,9 @@ export function writeAll(
     writeFrom(0);
   });
 }
+
+export function syncFile(file: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    fdatasync(file, (error) => (error === null ? resolve() : reject(error)));
+  });
+}

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { syncNames } from '../../system/sync-names.ts';
 import { rename } from '../../system/rename.ts';
 import { isFull } from '../errors.ts';
+import { LogWrites } from '../log-writes.ts';
 import type { ReadBuffer } from '../read-buffer.ts';
 import { SYNCED_WRITES, writeAll } from '../synced-writes.ts';
 
@@ -31,7 +32,8 @@ const MAX_PREPARED_BYTES = 64 * 1024;
 export class Segment {
   readonly number: number;
   readonly #handle: FileHandle;
-  readonly #syncs: boolean;
+  /** Undefined if the store does not sync. */
+  readonly #writes: LogWrites | undefined;
   /** The length of the file. */
   #length: number;
   /** The file offset at which the next frame will be written. */
@@ -39,10 +41,10 @@ export class Segment {
   /** The number of blocks in this segment that no commit has removed yet. */
   blocks = 0;
 
-  constructor(number: number, handle: FileHandle, syncs: boolean) {
+  constructor(number: number, handle: FileHandle, writes: LogWrites | undefined) {
     this.number = number;
     this.#handle = handle;
-    this.#syncs = syncs;
+    this.#writes = writes;
     this.#length = fstatSync(handle.fd).size;
   }
 
@@ -102,7 +104,8 @@ export class Segment {
   }
 
   #writeAll(bytes: Buffer, at: number): Promise<void> {
-    return writeAll(this.#handle.fd, bytes, at, this.#syncs);
+    const { fd } = this.#handle;
+    return this.#writes?.write(fd, bytes, at) ?? writeAll(fd, bytes, at, false);
   }
 
   async close(): Promise<void> {
@@ -113,7 +116,7 @@ export class Segment {
 /** Creates, opens, reuses and removes the segment files of one store. */
 export class SegmentFiles {
   readonly #directory: string;
-  readonly #syncs: boolean;
+  readonly #writes: LogWrites | undefined;
   /** Obsolete segments, whose files will be reused. */
   #spares: number[] = [];
   /** Obsolete segments whose removal is retried, since another program may have them open. */
@@ -123,7 +126,7 @@ export class SegmentFiles {
 
   constructor(directory: string, syncs: boolean) {
     this.#directory = directory;
-    this.#syncs = syncs;
+    this.#writes = syncs ? new LogWrites() : undefined;
   }
 
   #path(number: number): string {
@@ -141,9 +144,9 @@ export class SegmentFiles {
   }
 
   async #segment(number: number, creation: number): Promise<Segment> {
-    const flags = constants.O_RDWR | (this.#syncs ? SYNCED_WRITES : 0) | creation;
+    const flags = constants.O_RDWR | (this.#writes ? SYNCED_WRITES : 0) | creation;
     const handle = await open(this.#path(number), flags, 0o600);
-    return new Segment(number, handle, this.#syncs);
+    return new Segment(number, handle, this.#writes);
   }
 
   /**

@@ -1,0 +1,71 @@
+/**
+ * Chooses the thread for the durable writes of one log. The thread pool reports a result in the
+ * next iteration of the event loop. With iterations of 0.6 s, that made a follower's put take 4.5 s
+ * instead of 3.2. So a busy process writes in a `DiskThread`, and waits for it briefly.
+ */
+import { performance } from 'node:perf_hooks';
+import { alarms, machineClock } from '../system/index.ts';
+import { DiskThread, type DiskTask } from './disk-thread.ts';
+import { SYNCED_WRITES, syncFile, writeAll } from './synced-writes.ts';
+
+/** The process is busy once this many writes in a row took `LATE_MS`, and it hardly idled. */
+const LATE_WRITES = 2;
+const LATE_MS = 200;
+/** The thread ends after this time without a stall of the event loop. */
+const CALM_MS = 5_000;
+/** A slow disk blocks the program for at most this share of the time, and this long at once. */
+const WAIT_SHARE = 0.1;
+const MAX_WAIT_MS = 50;
+const NO_BYTES = new Uint8Array(0);
+
+export class LogWrites {
+  #lateWrites = 0;
+  #thread: DiskThread | undefined;
+  /** The waits so far have used up the share of the time before this. */
+  #spentUntilMs = -Infinity;
+
+  /** Like `writeAll`, with a sync. */
+  write(file: number, bytes: Uint8Array, at: number): Promise<void> {
+    return (
+      this.#inThread({ file, bytes, at, syncs: SYNCED_WRITES === 0 }) ??
+      this.#measure(writeAll(file, bytes, at, true))
+    );
+  }
+
+  sync(file: number): Promise<void> {
+    const task = { file, bytes: NO_BYTES, at: 0, syncs: true };
+    return this.#inThread(task) ?? this.#measure(syncFile(file));
+  }
+
+  #inThread(task: DiskTask): Promise<void> | undefined {
+    if (this.#thread?.isReady !== true) return undefined;
+    const begunAtMs = machineClock.now();
+    const sinceMs = Math.max(this.#spentUntilMs, begunAtMs - MAX_WAIT_MS / WAIT_SHARE);
+    const waitMs = WAIT_SHARE * (begunAtMs - sinceMs);
+    const done = this.#thread.run(task, waitMs);
+    this.#spentUntilMs = sinceMs + Math.min(waitMs, machineClock.now() - begunAtMs) / WAIT_SHARE;
+    return done;
+  }
+
+  async #measure(write: Promise<void>): Promise<void> {
+    const begunAtMs = machineClock.now();
+    const idleBeforeMs = performance.nodeTiming.idleTime;
+    await write;
+    const tookMs = machineClock.now() - begunAtMs;
+    const isLate = tookMs >= LATE_MS && performance.nodeTiming.idleTime - idleBeforeMs < tookMs / 4;
+    this.#lateWrites = isLate ? this.#lateWrites + 1 : 0;
+    if (this.#lateWrites < LATE_WRITES || this.#thread !== undefined) return;
+    this.#thread = new DiskThread();
+    this.#closeWhenCalm(this.#thread);
+  }
+
+  #closeWhenCalm(thread: DiskThread): void {
+    const sinceMs = machineClock.now();
+    const check = (): void => {
+      if (thread.hasTask || alarms.stallSince(sinceMs) > 0) return this.#closeWhenCalm(thread);
+      thread.close();
+      this.#thread = undefined;
+    };
+    alarms.set(CALM_MS, check, true);
+  }
+}
