@@ -148,7 +148,8 @@ async function checkSigterm(project) {
 
 async function checkSwap(project) {
   const counts = async (line, count) => {
-    const server = await serve(project, line);
+    // By default `next dev` kills its server 100 ms after the signal, which the next start reports.
+    const server = await serve(project, `NEXT_EXIT_TIMEOUT_MS=10000 ${line}`);
     await Promise.all([server.prints(/count \d+ in \w+\n/), server.request('POST', '/count')]);
     assert.match(server.output, new RegExp(`count ${count}\n`));
     server.signalGroup('SIGINT');
