@@ -88,6 +88,8 @@ const COMPARABLE_ROWS = [
   'etcd-watch',
   'jobs',
   'service',
+  'overload',
+  'shared-key',
 ];
 const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */

@@ -19,6 +19,7 @@ import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
 import { apart, get, mixed, put, putsOn, transaction, ttls, values, weakerGets } from './loads.ts';
 import { locks, withLock } from './locks.ts';
+import { overload, sharedKey } from './overload.ts';
 import { recovery } from './recovery.ts';
 import { service } from './service.ts';
 import { sessions } from './sessions.ts';
@@ -37,6 +38,8 @@ export const FAMILIES: readonly Family[] = [
   embeddedPuts,
   embeddedGets,
   service,
+  overload,
+  sharedKey,
   locks,
   withLock,
   cold,

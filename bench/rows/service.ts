@@ -1,6 +1,5 @@
 /** Measures the calls of each kind of process of `Holdfast.service`, beside those of Redis. */
-import { fork, type ChildProcess } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
+import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
@@ -12,6 +11,7 @@ import type { BenchOptions } from '../options.ts';
 import { measured } from '../package.ts';
 import { startRedis } from '../peers/redis.ts';
 import { responseOf } from '../run-program.ts';
+import { forkProgram, replicaVariables } from '../service/processes.ts';
 import type {
   ServiceCall,
   ServiceLoad,
@@ -19,14 +19,13 @@ import type {
   ServiceSpec,
   Turn,
 } from '../service/spec.ts';
-import { adopt, end, makeWorkspace, removeWorkspace } from '../workspace.ts';
+import { end, makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { nameOfEarlier, type Bench, type Family } from './family.ts';
 
 const PROGRAM = fileURLToPath(new URL('../service/process.js', import.meta.url));
 /** Puts come first, since they write the keys that gets read. */
 const CALLS: readonly ServiceCall[] = ['put', 'get', 'local get', 'withLock'];
 const IN_FLIGHT = [100, 1];
-const REPLICAS = 3;
 /** Up to nine processes take turns at eight points, so each gets only this share of `--time`. */
 const TIME_SHARE = 1 / 6;
 /** The unmeasured turns before each point. A rate rises for 6 s, while code is compiled. */
@@ -45,9 +44,7 @@ class Deployment {
   readonly processes: ChildProcess[] = [];
 
   async start(spec: ServiceSpec, variables: NodeJS.ProcessEnv = {}): Promise<ChildProcess> {
-    // It inherits no variables, which could name a real cluster or bucket.
-    const env = { HOLDFAST_LOG_LEVEL: 'error', ...variables };
-    const child = adopt(fork(PROGRAM, [JSON.stringify(spec)], { env }));
+    const child = forkProgram(PROGRAM, spec, variables);
     this.processes.push(child);
     await responseOf(child);
     return child;
@@ -92,15 +89,8 @@ async function ofOneMachine(spec: ServiceSpec, directory: string): Promise<Calle
 }
 
 async function ofReplicas(spec: ServiceSpec): Promise<Caller[]> {
-  const addresses = (await freePorts(REPLICAS)).map((port) => `127.0.0.1:${port}`);
-  const shared = {
-    HOLDFAST_DISCOVER: addresses.join(),
-    HOLDFAST_SECRET: randomBytes(32).toString('hex'),
-  };
   const replicas = new Deployment();
-  await Promise.all(
-    addresses.map((address) => replicas.start(spec, { ...shared, HOLDFAST_LISTEN: address })),
-  );
+  await Promise.all((await replicaVariables()).map((variables) => replicas.start(spec, variables)));
   return ['leader', 'follower'].map((role) => replicas.contestant(role, role));
 }
 

@@ -1,0 +1,111 @@
+/** A process that loads `Holdfast.service` on request: `node process.js JSON`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import type * as Library from '../../src/index.ts';
+import type { Figures } from '../measure/figures.ts';
+import type { OverloadCall, OverloadRequest } from './spec.ts';
+
+const KEYS = 1_000;
+const MAX_RECOVERY_MS = 40_000;
+
+const { library }: { library: string } = JSON.parse(process.argv[2] ?? '');
+const { Holdfast }: typeof Library = await import(pathToFileURL(library).href);
+const service = Holdfast.service('bench');
+const { registry, jobs } = service;
+const queue = jobs.queue<number>('work');
+let calls = 0;
+let runs = 0;
+
+const nothing = async (): Promise<void> => undefined;
+const CALLS: Record<OverloadCall, () => Promise<unknown>> = {
+  put: () => registry.put(`key/${calls++ % KEYS}`, 'value'),
+  'many locks': () => registry.withLock(`lock/${calls++}`, nothing),
+  'one lock': () => registry.withLock('lock', { wait: '5s' }, nothing),
+  update: () => registry.update('total', (record) => String(Number(record?.text() ?? 0) + 1)),
+  jobs: () => queue.add(calls++),
+};
+
+function stopwatch(): () => number {
+  const beganMs = performance.now();
+  return () => performance.now() - beganMs;
+}
+
+function succeeds(call: Promise<unknown>): Promise<boolean> {
+  return call.then(
+    () => true,
+    () => false,
+  );
+}
+
+async function loop(call: OverloadCall, callers: number, forMs: number): Promise<Figures> {
+  if (call === 'jobs' && calls === 0) queue.work(() => void runs++, { concurrency: 1_000 });
+  const elapsedMs = stopwatch();
+  const runsBefore = runs;
+  let [served, failed] = [0, 0];
+  const caller = async (): Promise<void> => {
+    while (elapsedMs() < forMs) {
+      if (await succeeds(CALLS[call]())) served++;
+      else failed++;
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, caller));
+  const done = call === 'jobs' ? runs - runsBefore : served;
+  return { perSecond: (1000 * done) / elapsedMs(), failed };
+}
+
+/** The rate is that of the second half. A job counts when it has run. */
+async function flood(call: OverloadCall, perSecond: number, forMs: number): Promise<Figures> {
+  const bystander = await registry.acquire('bystander');
+  const elapsedMs = stopwatch();
+  let [sent, served, unknown] = [0, 0, 0];
+  const done = (): number => (call === 'jobs' ? runs : served);
+  const count = (): void => void served++;
+  const countError = ({ outcome }: Library.HoldfastError): void => {
+    if (outcome === 'unknown') unknown++;
+  };
+  const sendUntil = async (endMs: number): Promise<void> => {
+    while (elapsedMs() < endMs) {
+      const due = (perSecond * elapsedMs()) / 1000;
+      for (; sent < due; sent++) CALLS[call]().then(count, countError);
+      await sleep(5);
+    }
+  };
+  await sendUntil(forMs / 2);
+  const [before, halfMs] = [done(), stopwatch()];
+  await sendUntil(forMs);
+  const rate = (1000 * (done() - before)) / halfMs();
+  const recoveryMs = stopwatch();
+  while (recoveryMs() < MAX_RECOVERY_MS && !(await succeeds(CALLS[call]()))) await sleep(50);
+  return {
+    perSecond: rate,
+    unknown,
+    lostLocks: Number(bystander.signal.aborted),
+    recoveryMs: recoveryMs(),
+    peakMiB: process.resourceUsage().maxRSS / 1024,
+  };
+}
+
+async function quiet(forMs: number): Promise<Figures> {
+  const elapsedMs = stopwatch();
+  let quietFailed = 0;
+  while (elapsedMs() < forMs) {
+    const call = registry.withLock('quiet', () => registry.put('quiet/key', 'value'));
+    if (!(await succeeds(call))) quietFailed++;
+    await sleep(100);
+  }
+  return { quietFailed };
+}
+
+async function responseTo(request: OverloadRequest): Promise<Figures | string> {
+  if (request === 'role') return service.status().node?.role ?? 'client';
+  if (request.type === 'quiet') return await quiet(request.forMs);
+  if (request.type === 'loop') return await loop(request.call, request.callers, request.forMs);
+  return await flood(request.call, request.perSecond, request.forMs);
+}
+
+await service.start();
+process.on('message', (request: OverloadRequest) => {
+  void responseTo(request).then((response) => process.send!(response));
+});
+process.on('disconnect', () => process.exit());
+process.send!('ready');
