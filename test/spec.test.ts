@@ -50,6 +50,7 @@ const AREAS = [
   'SHARE',
   'SWAP',
   'BUSY',
+  'LOAD',
   'SHUTDOWN',
   'JOB',
 ];

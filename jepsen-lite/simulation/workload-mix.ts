@@ -45,8 +45,8 @@ export const WITH_PROGRAMS: readonly string[] = ['holds', 'jobs'];
 /** These run only in their reserved turns. `commands` replaces the registry. */
 const ONLY_RESERVED = ['commands', ...WITH_PROGRAMS];
 
-/** These run only by name, since `registry` checks all that they do. */
-const COVERED = ['compare-and-swap'];
+/** `registry` checks all that the first does. The second would slow down every other workload. */
+const ONLY_BY_NAME = ['compare-and-swap', 'overload'];
 
 /** A seed that is kept for some workloads, so that their situations occur at fixed intervals. */
 export interface ReservedTurn {
@@ -123,7 +123,7 @@ export function drawWorkloads(seed: number, upgrade?: Upgrade): readonly string[
   const hasBadClocks = reserved.length === 0 && isDue(seed, 'bad clocks', BAD_CLOCKS_PERIOD);
   const suitable = Object.keys(simulatedWorkloads).filter((name) => {
     const { mustFail, trustsClocks, machines } = simulatedWorkloads[name]!();
-    if (mustFail !== undefined || ONLY_RESERVED.includes(name) || COVERED.includes(name))
+    if (mustFail !== undefined || ONLY_RESERVED.includes(name) || ONLY_BY_NAME.includes(name))
       return false;
     if (name === REGISTRY) return upgrade !== 'any';
     if (upgrade === 'any' && machines !== undefined) return false;

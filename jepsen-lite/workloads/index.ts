@@ -17,6 +17,7 @@ import { machineJobsWorkload } from './machine-jobs.ts';
 import { machineTimersWorkload } from './machine-timers.ts';
 import { mapsWorkload } from './maps.ts';
 import { outcomesWorkload } from './outcomes.ts';
+import { overloadWorkload } from './overload.ts';
 import { ownKeysWorkload } from './own-keys.ts';
 import { readWriteLockWorkload } from './read-write-lock.ts';
 import { etcdWorkload, leaseWorkload, registerWorkload } from './register.ts';
@@ -73,4 +74,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   renewals: renewalsWorkload,
   'write-paths': writePathsWorkload,
   'machine-paths': machinePathsWorkload,
+  overload: overloadWorkload,
 };

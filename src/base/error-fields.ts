@@ -4,6 +4,7 @@ import { FieldReader, FieldWriter } from './tagged-fields.ts';
 import { oneLine } from './printable.ts';
 
 const REASONS = [
+  'absent-member',
   'anonymous',
   'certificate-expired',
   'duplicate-key',
@@ -14,6 +15,7 @@ const REASONS = [
 
 /**
  * Distinguishes causes that share an error code. Later releases may add more.
+ * - `absent-member`: `overloaded` while a new level or state machine waits for an unknown member.
  * - `anonymous`: `denied` for a client that has not logged in.
  * - `certificate-expired`: `wrong-certificate` for a certificate or authority that has expired.
  * - `duplicate-key`: `invalid-argument` for a transaction that changes a key twice.

@@ -113,3 +113,48 @@ test('[API-1005] closing the client ends its updates', async () => {
   for (const update of updates) assert.equal((await run(update)).code, 'closed');
   assert.match((await failure(registry.update('k', 'v' as never))).message, /call put/);
 });
+
+test('[API-1004] a slow client gets its turns beside quick ones, and no lock remains', async () => {
+  const { registry, another, run, time } = raisedHarness();
+  const slowly = (record?: RegistryRecord) =>
+    new Promise<number>((resolve) => time.setTimer(8, () => resolve(addOne(record))));
+  const loops = [slowly, addOne, addOne].map(async (change) => {
+    const client = another();
+    let count = 0;
+    for (; time.now() < 1_500; count++) await client.update('n', change);
+    return count;
+  });
+  const counts = await run(Promise.all(loops));
+  const sum = counts.reduce((a, b) => a + b);
+  assert.ok(Math.min(...counts) > sum / 4, counts.join());
+  assert.equal((await run(registry.get('n')))?.text(), String(sum));
+  await time.advance(10);
+  assert.deepEqual(await run(registry.lockQueue('n (update)')), []);
+});
+
+test('[API-1004] without contention an update takes no lock', async () => {
+  const { registry, cluster, run } = raisedHarness();
+  for (let i = 0; i < 3; i++) await run(registry.update('n', addOne));
+  assert.deepEqual([cluster.count('txn'), cluster.count('lock')], [3, 0]);
+});
+
+test('[API-1004] a client that hangs in its turn fails no update of another', async () => {
+  const { registry, another, run } = raisedHarness();
+  await run(another().acquire('n (update)'));
+  const updates = Array.from({ length: 20 }, () => registry.update('n', addOne));
+  assert.equal((await run(Promise.all(updates))).at(-1)?.text(), '20');
+});
+
+test('[API-1004] an update needs no permission for the lock of its turns', async () => {
+  const { registry, cluster, run } = raisedHarness();
+  await run(registry.put('n', '0'));
+  let denials = 0;
+  cluster.fateOf = (request) => {
+    const isDenied =
+      request.type === 'propose' && Buffer.from(request.command).includes('(update)');
+    denials += Number(isDenied);
+    return isDenied ? { type: 'refused', code: 'denied' } : { type: 'served' };
+  };
+  for (const sum of ['1', '2']) assert.equal((await run(registry.update('n', addOne))).text(), sum);
+  assert.equal(denials, 1);
+});

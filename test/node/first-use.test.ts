@@ -305,3 +305,26 @@ test('[AUTO-9] a release that begins from a backup leaves one for the former rel
   const back = await (await next.restored()).deploy(FORMER);
   assert.equal(await back.send(PUT), 'ok');
 });
+
+test('[LEVEL-53] an absent member that has run this release prevents no first use', async () => {
+  for (const [command, seats] of [
+    [KEEP_TTL, 0],
+    [BOOK, 1],
+  ] as const) {
+    const service = await upgraded({ seats: 1 });
+    await service.cluster.stop('c');
+    await service.pass(2 * UNUSED_MS);
+    assert.deepEqual(service.versions, [FORMER_LEVEL, 0]);
+    assert.equal(await service.send(command), 'ok');
+    await service.deploy({ seats: 1 }, ['c']);
+    assert.deepEqual(service.versions, [NEWEST_LEVEL, seats]);
+  }
+});
+
+test('[LEVEL-53] an absent member that last ran the former release does prevent it', async () => {
+  const service = await (await upgraded(FORMER)).deploy({ seats: 1 }, ['a', 'b']);
+  await service.cluster.stop('c');
+  await service.pass(DELAY_MS);
+  for (const command of [KEEP_TTL, BOOK])
+    assert.match(await service.send(command), /^retried.* c is not connected/);
+});

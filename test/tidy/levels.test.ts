@@ -30,7 +30,7 @@ const NEGOTIATION: Readonly<Record<string, number>> = {
   'src/client/jobs/worked-queue.ts': 1,
   'src/embed/service/local-host.ts': 1,
   'src/node/autopilot/autopilot.ts': 1,
-  'src/node/members/cluster-level.ts': 8,
+  'src/node/members/cluster-level.ts': 9,
   'src/node/members/peer-admission.ts': 1,
   'src/raft/membership-codec.ts': 1,
   'src/raft/membership.ts': 2,

@@ -26,7 +26,8 @@ export interface RegistryOptions {
    */
   readonly exactlyOnce?: boolean;
   /**
-   * Maximum number of calls in progress, 10,000 by default. Further calls reject with `overloaded`.
+   * Maximum number of calls in flight, 10,000 by default. Further calls reject with `overloaded`.
+   * Calls that wait in an overloaded client do not count.
    * Each node also limits the calls of a client: see `serviceLimits.maxRequestsInFlight`.
    */
   readonly maxInFlight?: number;

@@ -99,7 +99,7 @@ export interface ClientSessions {
   openWithLock(
     options: SessionOptions,
     command: Extract<RegistryCommand, { type: 'lock' }>,
-    cleanUp: (undo: () => Promise<void>) => Promise<void>,
+    cleanUp: (undo: () => Promise<void>, ttlMs: number) => Promise<void>,
   ): Promise<OpenedWithLock>;
   /** Sends a write that opens the registry's own session. Returns undefined if it cannot. */
   openOwnWith(command: RegistryCommand, deadline: CallDeadline): Promise<FirstOutcome> | undefined;

@@ -3,6 +3,14 @@
  * own stack trace only shows the event loop.
  */
 
+const SHARED = new WeakSet<object>();
+
+/** Marks an error that many callers get, so that none of them is added to it. */
+export function shared<E extends Error>(error: E): E {
+  SHARED.add(error);
+  return error;
+}
+
 /** Wraps a call so that its error's stack includes the awaiting functions. Costs about 50 ns. */
 export function withCaller<T>(call: Promise<T>): Promise<T> {
   return call.catch(addCaller);
@@ -10,6 +18,7 @@ export function withCaller<T>(call: Promise<T>): Promise<T> {
 
 /** Throws the error, with the functions that await the caller in its stack. */
 export function addCaller(error: unknown): never {
+  if (SHARED.has(error as object)) throw error;
   const here: { stack?: unknown } = {};
   Error.captureStackTrace(here, addCaller);
   const { stack } = here;

@@ -7,6 +7,7 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 import { pause } from '../time/waiting.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
+import { isEssential } from './essential-writes.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import type { Applied } from './results.ts';
 import { Place, type Numbered, type QueuedWrite, type WriteQueue } from './write-queue.ts';
@@ -111,6 +112,15 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     return this.#proposal.deadline;
   }
 
+  get isEssential(): boolean {
+    return isEssential(this.#proposal.command, this.#session);
+  }
+
+  get machine(): string | undefined {
+    const { command } = this.#proposal;
+    return command.type === 'machine' ? command.machine : undefined;
+  }
+
   get ordered(): Numbered | undefined {
     const prepared = this.#prepared;
     return prepared?.isOrdered === true && prepared.sequence > 0 ? prepared : undefined;
@@ -199,7 +209,10 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   failed(reason: unknown): void {
     if (reason instanceof HoldfastError && this.ordered !== undefined) {
       const waitMs = reason.fields?.retryAfterMs;
-      if (waitMs !== undefined && this.#canWait(waitMs)) {
+      // A member may stay away for long, and later writes must not overtake this one.
+      const isInTheWay =
+        reason.fields?.reason === 'absent-member' && this.#queue.delaysOthers(this.#place);
+      if (waitMs !== undefined && this.#canWait(waitMs) && !isInTheWay) {
         this.#isInDoubt ||= reason.outcome === 'unknown';
         return this.#sendAfter(waitMs);
       }

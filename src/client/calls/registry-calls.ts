@@ -20,6 +20,10 @@ import {
   type SessionId,
 } from '../../registry/schema/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
+import { CallGate } from './call-gate.ts';
+import { REQUEST_WINDOW } from './call-window.ts';
+import { withCaller } from './caller-trace.ts';
+import { isEssential, WORKER_SESSIONS } from './essential-writes.ts';
 import { readResponse } from '../link/errors.ts';
 import type { CallOutcome, Link, LinkResult, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
@@ -32,9 +36,9 @@ import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions, FirstOutcome } from './acting-session.ts';
+import { overloadError } from './rejections.ts';
 import { type Applied, resultOf, type QueryResult, unexpectedResult } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
 import { RunningFunctions } from './running-functions.ts';
@@ -71,6 +75,7 @@ export class RegistryCalls {
   /** The revision in the last response of the current cluster. */
   #lastRevision = 0;
   readonly #writes: WriteQueue;
+  readonly #reads: CallGate;
   /** The results that `send` has received. */
   readonly #resent = new WeakMap<Prepared, Applied>();
 
@@ -85,6 +90,9 @@ export class RegistryCalls {
     this.functions = new RunningFunctions(environment);
     this.settings = settings;
     this.#writes = this.#newQueue();
+    this.#reads = new CallGate(environment, REQUEST_WINDOW, () =>
+      overloadError('overloaded', 'read'),
+    );
     link.onRestore?.(() => {
       this.#lastRevision = 0;
       this.#writes.forgetAbandoned();
@@ -100,7 +108,7 @@ export class RegistryCalls {
   /** Checks the names of a call's options, and returns the call's deadline. */
   deadline(options: CallOptions | undefined, kind?: KindOfCall): CallDeadline {
     const timeoutMs = callTimeoutMs(options, kind) ?? this.settings.requestTimeoutMs;
-    return { deadlineMs: this.environment.now() + timeoutMs, signal: options?.signal };
+    return { deadlineMs: this.environment.now() + timeoutMs, timeoutMs, signal: options?.signal };
   }
 
   /**
@@ -200,9 +208,15 @@ export class RegistryCalls {
     repeatable = false,
     onInDoubt?: InDoubtHandler,
   ): Promise<T> {
-    const proposal = { command, session, deadline, repeatable, read, mayMove, onInDoubt };
     // The opening of a session takes no turn, because earlier writes may wait for that session.
-    const queue = command.type === 'openSession' ? this.#newQueue() : this.#writes;
+    let queue = command.type === 'openSession' ? this.#newQueue() : this.#writes;
+    if (queue.isOverloaded) {
+      const rejection = isEssential(command, session) ? undefined : queue.rejection(deadline);
+      if (rejection !== undefined) return rejection;
+      // A worker sends one command at a time, so behind the backlog it would hardly run any jobs.
+      if (WORKER_SESSIONS.has(session)) queue = this.#newQueue();
+    }
+    const proposal = { command, session, deadline, repeatable, read, mayMove, onInDoubt };
     const call = new Promise<T>((resolve, reject) => {
       new ProposalCall(this, queue, proposal, resolve, reject).begin();
     });
@@ -298,6 +312,7 @@ export class RegistryCalls {
       repeatable: repeatable || prepared.sequence > 0,
       joins: prepared.sequence > 0 && isBatchable(prepared.command),
       isOrdered,
+      isEssential: isEssential(prepared.command, prepared.session),
       timeoutMs: this.#leftMs(deadline),
       signal: deadline.signal,
     };
@@ -370,15 +385,11 @@ export class RegistryCalls {
     minRevision?: number,
   ): Promise<T> {
     const responded = new Promise<T>((resolve, reject) => {
-      const call: LinkCall = {
-        request: { type: 'query', consistency, query: encodeQuery(query) },
-        repeatable: true,
-        minRevision,
-        timeoutMs: this.#leftMs(deadline),
-        signal: deadline.signal,
-      };
-      this.link.begin(call, {
+      const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
+      const { signal } = deadline;
+      const outcome: CallOutcome = {
         onResponse: ({ response }) => {
+          this.#reads.leave(deadline);
           try {
             if (response.type !== 'ok') throw unexpectedResult(response.type);
             resolve(read(this.read(response.payload)));
@@ -386,8 +397,17 @@ export class RegistryCalls {
             reject(error);
           }
         },
-        failed: reject,
-      });
+        failed: (error) => {
+          this.#reads.leave(deadline);
+          reject(error);
+        },
+      };
+      const send = (): void => {
+        const timeoutMs = this.#leftMs(deadline);
+        this.link.begin({ request, repeatable: true, minRevision, timeoutMs, signal }, outcome);
+      };
+      if (this.#reads.tryEnter()) send();
+      else this.#reads.wait(deadline).then(send, reject);
     });
     return withCaller(responded);
   }

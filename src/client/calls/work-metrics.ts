@@ -1,5 +1,11 @@
-/** The metrics of the jobs and lock calls of this process, over all its clients. */
-import { gauge, Histogram, LabelledCounter, LabelledHistogram } from '../../metrics/index.ts';
+/** The metrics of the jobs and calls of this process, over all its clients. */
+import {
+  Counter,
+  gauge,
+  Histogram,
+  LabelledCounter,
+  LabelledHistogram,
+} from '../../metrics/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 
@@ -24,6 +30,10 @@ const lockWaits = new Histogram(
   'Time that calls of this process waited for a taken lock, whether they got it or not.',
   BOUNDS,
 );
+export const rejectedCalls: Counter = new Counter(
+  'holdfast_process_rejected_calls_total',
+  'Calls of this process that were rejected unsent, since they could not finish in their time.',
+);
 let lockWaiters = 0;
 
 /** Creates the series of failures, so that Prometheus sees the first one as an increase. */
@@ -42,11 +52,17 @@ function labelOf(queue: string): string {
 }
 
 /** Returns the function that ends the wait. */
+export function countLockWaiter(): () => void {
+  lockWaiters += 1;
+  return () => void (lockWaiters -= 1);
+}
+
+/** Like `countLockWaiter`, and also measures the wait. */
 export function beginLockWait(environment: ClientEnvironment): () => void {
   const sinceMs = environment.now();
-  lockWaiters += 1;
+  const endWait = countLockWaiter();
   return () => {
-    lockWaiters -= 1;
+    endWait();
     lockWaits.observe((environment.now() - sinceMs) / 1000);
   };
 }
@@ -54,5 +70,5 @@ export function beginLockWait(environment: ClientEnvironment): () => void {
 export function workMetrics(): readonly Metric[] {
   const help = 'Calls of this process that wait for a taken lock.';
   const waiters = gauge('holdfast_process_lock_waiters', help, lockWaiters);
-  return [jobDurations, jobFailures, lockWaits, waiters];
+  return [jobDurations, jobFailures, lockWaits, waiters, rejectedCalls];
 }

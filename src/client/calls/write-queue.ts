@@ -1,12 +1,14 @@
 /** Keeps the writes of one client in order; see docs/internals/decisions/write-order.md. */
 import { HoldfastError } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
+import { CallWindow, REQUEST_WINDOW } from './call-window.ts';
 import { copyOf } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { Alarm, Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError } from '../time/waiting.ts';
 import type { ActingSession } from './acting-session.ts';
+import { overloadError, Rejections } from './rejections.ts';
 
 /** Identifies a numbered write. */
 export interface Numbered {
@@ -17,6 +19,10 @@ export interface Numbered {
 /** The methods of a write that the queue uses. */
 export interface QueuedWrite {
   readonly deadline: CallDeadline;
+  /** See `isEssential`. */
+  readonly isEssential: boolean;
+  /** The state machine that the write is a command of. */
+  readonly machine: string | undefined;
   /** The write's number, if it has one and the registry checks its order. */
   readonly ordered: Numbered | undefined;
   /** Whether the registry rejects `abandoned` once it has executed this write. */
@@ -41,6 +47,8 @@ export class Place {
   /** The round in which the write was last sent. */
   round = -1;
   wasHeld = false;
+  /** Since when a write that may be shed has waited for the window. */
+  waitsSinceMs: number | undefined = undefined;
   /**
    * Earlier writes that ended with an unknown outcome, and must not take effect after this one: the
    * last of each session, oldest first.
@@ -66,6 +74,9 @@ export class WriteQueue {
   readonly #environment: ClientEnvironment;
   readonly #sendTombstone: SendTombstone;
   readonly #deadlines: Deadlines<Alarm>;
+  readonly #window: CallWindow;
+  readonly #rejections: Rejections;
+  #length = 0;
   /** Closes the ring of places: `next` is the first one, and `previous` the last. */
   readonly #end = new Place();
   /** New writes are inserted before this place. */
@@ -88,6 +99,29 @@ export class WriteQueue {
     this.#environment = environment;
     this.#sendTombstone = sendTombstone;
     this.#deadlines = new Deadlines(environment);
+    this.#window = new CallWindow(environment, REQUEST_WINDOW);
+    this.#rejections = new Rejections(environment, () => overloadError('timeout', 'write'));
+  }
+
+  /** Whether a new write would wait behind a backlog that has lasted. */
+  get isOverloaded(): boolean {
+    const isFull = this.#length >= this.#window.size;
+    return isFull && this.#window.isSaturated && this.#entrance === this.#end;
+  }
+
+  /** Rejects a new write if it could not finish in its time. */
+  rejection({ deadlineMs }: CallDeadline): Promise<never> | undefined {
+    const mayWait = this.#window.mayWait(this.#length, deadlineMs - this.#environment.now());
+    return mayWait ? undefined : this.#rejections.later();
+  }
+
+  /** Whether a write delays later ones, other than commands of its own state machine. */
+  delaysOthers(place: Place): boolean {
+    const { machine } = place.write!;
+    for (let later = place.next; later !== this.#end; later = later.next) {
+      if (machine === undefined || later.write?.machine !== machine) return true;
+    }
+    return false;
   }
 
   /** Whether an unfinished write has a number whose order the registry checks. */
@@ -107,6 +141,7 @@ export class WriteQueue {
   /** Appends a place. It blocks those behind it until `release` or `leave` is called. */
   enter(place: Place): void {
     const next = this.#entrance;
+    this.#length++;
     place.next = next;
     place.previous = next.previous;
     next.previous.next = place;
@@ -159,6 +194,8 @@ export class WriteQueue {
   leave(place: Place, hasSucceeded: boolean, inDoubt?: Numbered): void {
     const { previous, next } = place;
     place.stopWaiting?.();
+    if (place.state === 'sent') this.#window.ended(--this.#length, place.write!.deadline);
+    else this.#window.dropped(--this.#length);
     place.state = 'left';
     previous.next = next;
     next.previous = previous;
@@ -193,6 +230,7 @@ export class WriteQueue {
     this.#isAdvancing = true;
     try {
       while (this.#cursor.state === 'ready' && this.#inFlight < this.#maxInFlight) {
+        if (this.#inFlight >= this.#window.size) return;
         const place = this.#cursor;
         this.#trySend(place, place.write!);
         if (this.#cursor === place && place.round !== this.#round) return;
@@ -204,10 +242,7 @@ export class WriteQueue {
 
   #trySend(place: Place, write: QueuedWrite): void {
     const hasWaited = place.stopWaiting !== undefined || place.wasHeld;
-    if (hasWaited && this.#environment.now() >= write.deadline.deadlineMs) {
-      write.giveUp(notSentInTime(place));
-      return;
-    }
+    if (hasWaited && this.#isLate(place, write.deadline)) return this.#timeOut(place);
     if (place.abandoned.length > 0 && this.#undecided(place).length > 0) {
       // A tombstone would make the registry reject the earlier writes of its session.
       if (place.previous === this.#end && !this.#isCancelling) void this.#cancel(place);
@@ -222,6 +257,16 @@ export class WriteQueue {
     write.send();
     // The link may have rejected the write at once.
     if (write.ordered !== undefined && place.round === this.#round) this.#predecessor = place;
+  }
+
+  #isLate({ waitsSinceMs }: Place, { deadlineMs }: CallDeadline): boolean {
+    if (waitsSinceMs === undefined) return this.#environment.now() >= deadlineMs;
+    return !this.#window.mayStart(this.#inFlight, waitsSinceMs, deadlineMs);
+  }
+
+  #timeOut(place: Place): void {
+    const isShed = place.waitsSinceMs !== undefined;
+    place.write!.giveUp(isShed ? this.#rejections.error() : notSentInTime(place));
   }
 
   /** Returns the abandoned writes that could still take effect after the write of a ready place. */
@@ -273,11 +318,13 @@ export class WriteQueue {
     const { deadlineMs, signal } = write.deadline;
     const abort = (): void => write.giveUp(abortError(signal!, 'the write', SEE_OUTCOME));
     if (signal?.aborted === true) return abort();
-    const timeout = new Alarm(deadlineMs, () => write.giveUp(notSentInTime(place)));
+    const mayBeShed = this.#length > this.#window.size && !place.wasHeld && !write.isEssential;
+    if (mayBeShed) place.waitsSinceMs = this.#environment.now();
+    const timeout = new Alarm(deadlineMs, () => this.#timeOut(place));
     this.#deadlines.add(timeout);
     const ignoreAbort = onAbort(signal, abort);
     place.stopWaiting = () => {
-      place.stopWaiting = undefined;
+      place.stopWaiting = place.waitsSinceMs = undefined;
       ignoreAbort();
       this.#deadlines.delete(timeout);
       if (this.#deadlines.size === 0) this.#deadlines.disarm();

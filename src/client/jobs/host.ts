@@ -3,6 +3,7 @@ import { HoldfastError, levelFor, releaseOf, supports } from '../../base/index.t
 import type { Feature } from '../../base/index.ts';
 import { JOB_REQUESTS, JOBS } from '../../registry/schema/index.ts';
 import type { JobRequest } from '../../registry/schema/index.ts';
+import { WORKER_SESSIONS } from '../calls/essential-writes.ts';
 import type { RawMachine, RawMachineCommand } from '../api/machines.ts';
 import type { Session } from '../api/sessions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
@@ -46,7 +47,11 @@ export function hostOf(calls: RegistryCalls): JobsHost {
     label: program ? `${program.name} (pid ${program.pid} on ${program.host})` : settings.name,
     machine: machine(JOBS),
     watch: (name, from, signal) => machine(name).watch({ topic: '', from, signal }),
-    openSession: (label) => calls.sessions.open({ label }),
+    async openSession(label) {
+      const session = await calls.sessions.open({ label });
+      WORKER_SESSIONS.add(session);
+      return session;
+    },
     level: () => link.level ?? 0,
     async isInMemory() {
       const call = { repeatable: true, timeoutMs: requestTimeoutMs, signal: undefined };

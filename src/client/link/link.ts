@@ -39,6 +39,8 @@ export interface LinkCall {
   readonly joins?: boolean;
   /** Whether the caller waits out a rate limit itself, because later writes must wait too. */
   readonly isOrdered?: boolean;
+  /** Whether the write is exempt from `maxInFlight`, as a release is. */
+  readonly isEssential?: boolean;
   /** Lets the follower in this process serve a query, if its result has at least this revision. */
   readonly minRevision?: number | undefined;
   readonly timeoutMs: number;

@@ -263,8 +263,8 @@ export class RetryingLink implements Link {
     if (ended !== undefined) return ended;
     const inFlight = this.#deadlines.size + this.#batcher.size;
     if (inFlight < this.#options.maxInFlight) return undefined;
-    // Session renewals are exempt from `maxInFlight`, so that a busy client keeps its sessions.
-    if (call.request.type === 'leaderQuery') return undefined;
+    // A busy client must keep its sessions, and release its locks.
+    if (call.request.type === 'leaderQuery' || call.isEssential === true) return undefined;
     const limit = `maxInFlight of ${this.#options.maxInFlight} calls`;
     const fields = limitFields('maxInFlight', this.#options.maxInFlight);
     return new HoldfastError('overloaded', `${limit} reached: wait for some to complete`, {

@@ -1,11 +1,14 @@
 /** The requests that go on in the background, until the cluster has responded. */
 import { HoldfastError, isRecovered, lineageOf } from '../../base/index.ts';
 import type { QueueEntryRef } from '../../registry/schema/index.ts';
+import { CallGate } from '../calls/call-gate.ts';
+import { SESSION_WINDOW } from '../calls/call-window.ts';
+import { overloadError } from '../calls/rejections.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
 import { NO_OP, type Prepared, type RegistryCalls } from '../calls/registry-calls.ts';
 import type { CommandResult } from '../calls/results.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { NO_DEADLINE, type CallDeadline } from '../time/call-deadline.ts';
 import { PendingWork } from '../time/pending-work.ts';
 import { sharedController } from '../time/waiting.ts';
 import { isOver } from './lock-errors.ts';
@@ -19,9 +22,14 @@ export class Cleanup {
   /** Gives up what is still pending. */
   readonly closed: AbortController = sharedController();
   readonly #calls: RegistryCalls;
+  /** An attempt's time begins only once it has passed this gate. */
+  readonly #gate: CallGate;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
+    this.#gate = new CallGate(calls.environment, SESSION_WINDOW, () =>
+      overloadError('timeout', 'release'),
+    );
   }
 
   /** Leaves a lock's queue. The command is idempotent, since a token is never issued twice. */
@@ -90,6 +98,22 @@ export class Cleanup {
   }
 
   /**
+   * Like `persistently`, for the end of a session that nobody renews. A slow cluster ends that by
+   * itself after the TTL. After an outage the TTL begins again.
+   */
+  untilExpired(session: number, ttlMs: number, work: () => Promise<void>): Promise<void> {
+    const { environment } = this.#calls;
+    let sinceMs = environment.now();
+    return this.persistently(session, async () => {
+      if (environment.now() - sinceMs > ttlMs + TIMEOUT_MS) return;
+      await work().catch((error: HoldfastError) => {
+        if (error.code !== 'timeout' && error.code !== 'overloaded') sinceMs = environment.now();
+        throw error;
+      });
+    });
+  }
+
+  /**
    * Retries the cleanup `work` in a session after transient errors. While that session may be
    * renewed, it also retries after a failed login, and after the errors that `isNeeded` accepts.
    * Never rejects.
@@ -101,6 +125,7 @@ export class Cleanup {
   ): Promise<void> {
     const { environment, sessions } = this.#calls;
     const attempt = async (): Promise<void> => {
+      if (!this.#gate.tryEnter()) await this.#gate.wait(NO_DEADLINE);
       try {
         await work();
       } catch (error) {
@@ -108,6 +133,8 @@ export class Cleanup {
         if (isOver(error) || !(error instanceof HoldfastError)) return;
         if (error.code === 'closed' || sessions.isGivenUp(session)) return;
         if (error.code === 'not-logged-in' || (await isNeeded?.(error))) throw error;
+      } finally {
+        this.#gate.leave();
       }
     };
     const retrying = retryWithBackoff(attempt, environment, this.closed.signal, () => true);

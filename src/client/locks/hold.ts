@@ -65,6 +65,11 @@ export class Hold implements Lock {
     return this.#loss === undefined ? undefined : this.signal.reason;
   }
 
+  /** Whether the lock was granted later than it was requested. */
+  get hasWaited(): boolean {
+    return this.#entry.revision > this.token;
+  }
+
   /** Whether `unlock` has been called, and has not failed. */
   get isEnded(): boolean {
     return this.#released !== undefined;

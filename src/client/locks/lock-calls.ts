@@ -1,10 +1,13 @@
 import { HoldfastError, NEWEST_LEVEL, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
+import { CallGate } from '../calls/call-gate.ts';
+import { SESSION_WINDOW } from '../calls/call-window.ts';
+import { overloadError } from '../calls/rejections.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
 import type { SessionRef } from '../api/sessions.ts';
-import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
+import { type ActingSession, NO_SESSION, type OpenedWithLock } from '../calls/acting-session.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { PutCommand } from '../keys/key-writes.ts';
 import { registryClosed } from '../link/errors.ts';
@@ -33,6 +36,7 @@ const RELEASE_MS = 500;
 const BLOCKING_MS = 20;
 /** How long `close` waits for the cluster to release locks. The others are left to expire. */
 const RELEASES_MS = 1_000;
+const TURN_TTL_MS = 2_000;
 
 /**
  * Implements the lock methods of `Registry`. It chooses the session of each hold, runs the
@@ -46,6 +50,8 @@ export class LockCalls {
   readonly #locks: Locks;
   readonly #work: PendingWork;
   readonly #warnings: Warnings;
+  /** Admits the calls that open a session for their lock. */
+  readonly #openings: CallGate;
   #isClosed = false;
 
   constructor(calls: RegistryCalls) {
@@ -53,6 +59,9 @@ export class LockCalls {
     this.#locks = new Locks(calls);
     this.#work = this.#locks.cleanup.work;
     this.#warnings = new Warnings(this.#locks);
+    this.#openings = new CallGate(calls.environment, SESSION_WINDOW, () =>
+      overloadError('timeout', 'request for the lock'),
+    );
     this.fences = new Fences(this.#locks);
   }
 
@@ -193,7 +202,12 @@ export class LockCalls {
    */
   hold(name: ByteString, kind: Kind, request: LockRequest, label?: string): Promise<Hold> {
     if (request.options.session === undefined) {
-      return this.#work.add(this.#holdInNewSession(name, kind, request, label));
+      const { busy } = this.#locks;
+      const take = (one: LockRequest): Promise<Hold> =>
+        this.#holdInNewSession(name, kind, one, label);
+      return this.#work.add(
+        busy.concerns(name, request) ? busy.admit(name, request, take) : take(request),
+      );
     }
     return this.#holdIn(name, kind === 'acquire' ? 'lock' : kind, request, this.#warnings.origin());
   }
@@ -218,19 +232,17 @@ export class LockCalls {
     request: LockRequest,
     label = `lock ${textOf(name)}`,
   ): Promise<Hold> {
-    if (this.#locks.closing.signal.aborted) throw registryClosed();
     const origin = this.#warnings.origin();
-    const { ttl, timeout, signal }: WithLockOptions = request.options;
-    const options = {
-      label: label.slice(0, MAX_LABEL_LENGTH),
-      ...(ttl === undefined ? {} : { ttl }),
-      ...(timeout === undefined ? {} : { timeout }),
-      ...(signal === undefined ? {} : { signal }),
-    };
-    const command = lockCommand(name, request, NEWEST_LEVEL);
-    const { session, first } = await this.#calls.sessions.openWithLock(options, command, (undo) =>
-      this.cleanUp(this.#locks.cleanup.persistently(NO_SESSION.session, undo)),
-    );
+    const timeoutMs = this.#openings.tryEnter()
+      ? request.timeoutMs
+      : await this.#awaitOpening(request);
+    let opened: OpenedWithLock;
+    try {
+      opened = await this.#openWithLock(name, request, label, timeoutMs);
+    } finally {
+      this.#openings.leave();
+    }
+    const { session, first } = opened;
     try {
       const hold = await this.#holdIn(name, kind, { ...request, first }, origin, session);
       hold.entry.home.purpose = { name, wasLost: false };
@@ -239,6 +251,39 @@ export class LockCalls {
       await this.cleanUp(session[Symbol.asyncDispose]());
       throw error;
     }
+  }
+
+  /** Resolves to the time that the call has left. */
+  async #awaitOpening(request: LockRequest): Promise<number> {
+    const deadline = deadlineOf(this.#calls, request);
+    await this.#openings.wait(deadline);
+    return Math.max(1, Math.ceil(deadline.deadlineMs - this.#calls.environment.now()));
+  }
+
+  #openWithLock(
+    name: ByteString,
+    request: LockRequest,
+    label: string,
+    timeout: number | undefined,
+  ): Promise<OpenedWithLock> {
+    if (this.#locks.closing.signal.aborted) throw registryClosed();
+    const { ttl, signal }: WithLockOptions = request.options;
+    const options = {
+      label: label.slice(0, MAX_LABEL_LENGTH),
+      ...(ttl === undefined ? {} : { ttl }),
+      ...(timeout === undefined ? {} : { timeout }),
+      ...(signal === undefined ? {} : { signal }),
+    };
+    const command = lockCommand(name, request, NEWEST_LEVEL);
+    return this.#calls.sessions.openWithLock(options, command, (undo, ttlMs) =>
+      this.cleanUp(this.#locks.cleanup.untilExpired(NO_SESSION.session, ttlMs, undo)),
+    );
+  }
+
+  /** Takes the lock by which updates take turns. Its TTL bounds the wait for a dead holder. */
+  takeTurn(name: ByteString, wait: number): Promise<Hold> {
+    const request = lockRequest({ wait, timeout: wait, ttl: TURN_TTL_MS });
+    return this.hold(name, 'acquire', { ...request, isCandidate: true });
   }
 
   /** Awaits the cleanup after a failed call. Without a timely response, that goes on unawaited. */

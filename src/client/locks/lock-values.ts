@@ -76,7 +76,7 @@ export interface LockRequest {
   readonly timeoutMs: number | undefined;
   /** The part of `waitMs` that the earlier locks of a list have taken. */
   readonly waitedMs?: number;
-  /** Set in an election, where a long wait is normal. */
+  /** Set where waiting is normal: in an election, and for the turn of an update. */
   readonly isCandidate?: boolean;
 }
 

@@ -10,6 +10,7 @@ import { ClientSession } from '../sessions/client-session.ts';
 import type { ForeignDeadline } from '../sessions/foreign-deadline.ts';
 import { pause, sharedController } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
+import { BusyLocks } from './busy-locks.ts';
 import { Cleanup } from './cleanup.ts';
 import { EMPTY, type Entry, isFenced, isHeld, type Loss, watched } from './entry.ts';
 import { isOver, unwatchable } from './lock-errors.ts';
@@ -36,6 +37,7 @@ export class Caller {
 /** The queue entries of one client. */
 export class Locks {
   readonly calls: RegistryCalls;
+  readonly busy: BusyLocks;
   readonly cleanup: Cleanup;
   readonly watches: LossWatches;
   readonly sessions: Map<number, SessionLocks> = new Map();
@@ -47,6 +49,7 @@ export class Locks {
 
   constructor(calls: RegistryCalls) {
     this.calls = calls;
+    this.busy = new BusyLocks(calls.environment);
     this.cleanup = new Cleanup(calls);
     this.watches = new LossWatches(calls);
   }
@@ -140,7 +143,7 @@ export class SessionLocks {
       await cleanup.work.add(ifHeld ? session.closeIfHeld(ifHeld) : session.close(options));
       then?.();
     } catch (error) {
-      void cleanup.persistently(this.id, () => session.close()).then(then);
+      void cleanup.untilExpired(this.id, session.ttlMs, () => session.close()).then(then);
       throw error;
     }
   }

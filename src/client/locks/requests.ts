@@ -93,7 +93,8 @@ export class Attempt {
         const leftMs = request.waitMs && Math.max(0, untilMs - calls.environment.now());
         end.after(leftMs, calls.environment, () => new HoldfastError('lock-timeout', text + hint));
         if (!request.isCandidate) endWait = beginLockWait(calls.environment);
-        entry.revision = await untilHeld(calls, entry.place(token), end);
+        const granted = untilHeld(calls, entry.place(token), end);
+        entry.revision = await entry.home.locks.busy.during(entry.name, granted);
       }
       if (opened === undefined && end.error === undefined) {
         const deadline = await ForeignDeadline.read(calls, id, deadlineOf(calls, request));

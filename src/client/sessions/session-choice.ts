@@ -6,6 +6,9 @@ import {
   type SessionId,
   type SessionRequest,
 } from '../../registry/schema/index.ts';
+import { CallGate } from '../calls/call-gate.ts';
+import { SESSION_WINDOW } from '../calls/call-window.ts';
+import { overloadError } from '../calls/rejections.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
 import { sessionIdOf } from '../values/arguments.ts';
@@ -17,7 +20,6 @@ import { describeClient, DescribedMetadata } from './describe-client.ts';
 import { OpeningCommand } from './opening-command.ts';
 import { OwnSession } from './own-session.ts';
 import { Renewals, renewLeases } from './renewals.ts';
-import type { CallOptions } from '../api/common.ts';
 import type { SessionOptions, SessionRef } from '../api/sessions.ts';
 import {
   type ActingSession,
@@ -54,6 +56,7 @@ export class SessionChoice implements ClientSessions {
   readonly #lock: LockCall;
   readonly #own: OwnSession;
   readonly #metadata: DescribedMetadata;
+  readonly #openings: CallGate;
   #fullUntilMs = -Infinity;
 
   constructor(calls: RegistryCalls, lock: LockCall) {
@@ -63,12 +66,16 @@ export class SessionChoice implements ClientSessions {
     this.#metadata = new DescribedMetadata(calls);
     this.#clock = new SessionClock(environment);
     this.#renewals = new Renewals(calls, () => this.#clock.leases());
+    this.#openings = new CallGate(environment, SESSION_WINDOW, () =>
+      overloadError('timeout', 'call'),
+    );
     link.onArrival(this.#clock.check);
     link.onRestore?.(() => {
       for (const session of this.#clock.leases()) session.lostInRestore();
     });
     const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
-    const open = (): Promise<ClientSession> => this.#open(this.#ownRequest, true, { timeout });
+    const open = (): Promise<ClientSession> =>
+      this.#open(this.#ownRequest, true, calls.deadline({ timeout }));
     this.#own = new OwnSession(open, environment);
   }
 
@@ -157,7 +164,14 @@ export class SessionChoice implements ClientSessions {
   }
 
   async open(options: SessionOptions): Promise<ClientSession> {
-    return await this.#open(this.#requestOf(options), options.keepAlive !== false, options);
+    const request = this.#requestOf(options);
+    const deadline = this.#calls.deadline(options);
+    if (!this.#openings.tryEnter()) await this.#openings.wait(deadline);
+    try {
+      return await this.#open(request, options.keepAlive !== false, deadline);
+    } finally {
+      this.#openings.leave();
+    }
   }
 
   #requestOf(options: SessionOptions): SessionRequest {
@@ -174,7 +188,7 @@ export class SessionChoice implements ClientSessions {
   async openWithLock(
     options: SessionOptions,
     command: RegistryCommand,
-    cleanUp: (undo: () => Promise<void>) => Promise<void>,
+    cleanUp: (undo: () => Promise<void>, ttlMs: number) => Promise<void>,
   ): Promise<OpenedWithLock> {
     const opening = this.#openingCommand(this.#requestOf(options), command);
     if (opening === undefined) return { session: await this.open(options), first: undefined };
@@ -185,7 +199,7 @@ export class SessionChoice implements ClientSessions {
       if (outcome.type === 'abandoned') throw outcome.error;
       session = await this.#sessionOf(opening, options.keepAlive !== false, deadline);
     } catch (error) {
-      await cleanUp(() => opening.undo());
+      await cleanUp(() => opening.undo(), opening.opening.request.ttlMs);
       throw error;
     }
     if (session === undefined) {
@@ -256,9 +270,8 @@ export class SessionChoice implements ClientSessions {
   async #open(
     wanted: SessionRequest,
     keepAlive: boolean,
-    options: CallOptions,
+    deadline: CallDeadline,
   ): Promise<ClientSession> {
-    const deadline = this.#calls.deadline(options);
     const applied = await this.#propose(wanted, deadline);
     const { session: id, ttlMs } = resultOf(applied.result, 'session');
     let { sentAtMs } = applied;

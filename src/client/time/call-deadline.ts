@@ -4,5 +4,9 @@ import type { StopSignal } from './waiting.ts';
 export interface CallDeadline {
   /** When the call times out, in ms of the client's monotonic clock. */
   readonly deadlineMs: number;
+  /** The whole time of the call, if a program has made it. */
+  readonly timeoutMs?: number;
   readonly signal: StopSignal | undefined;
 }
+
+export const NO_DEADLINE: CallDeadline = { deadlineMs: Infinity, signal: undefined };

@@ -1,16 +1,10 @@
 /** `Registry.update`: a loop of swaps, with one queue for each key. */
-import {
-  HoldfastError,
-  jitteredBackoffMs,
-  KIB,
-  supports,
-  Turns,
-  type Backoff,
-} from '../../base/index.ts';
-import type { KeyTtl } from '../../registry/schema/index.ts';
+import { HoldfastError, jitteredBackoffMs, KIB, supports, type Backoff } from '../../base/index.ts';
+import type { ByteString, KeyTtl } from '../../registry/schema/index.ts';
+import { CallGate } from '../calls/call-gate.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
 import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
-import type { Comparison } from '../api/transactions.ts';
+import type { Comparison, Operation } from '../api/transactions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { getKey } from '../keys/key-reads.ts';
 import { registryClosed } from '../link/errors.ts';
@@ -19,32 +13,31 @@ import { checkChange } from '../values/arguments.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import { ttlOf } from '../values/settings.ts';
 import { compare } from './compares.ts';
-import { putOperation, replaceOperation, rereadOperation } from './operations.ts';
+import { isLockedOperation, putOperation, replaceOperation } from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
+import { UpdateTurns, type TakeLock } from './update-turns.ts';
 
 type Found = RegistryRecord | undefined;
 type Next = Value | object | undefined;
 export type Change = (record: Found) => Next | Promise<Next>;
 
 const KEEP_TTL: KeyTtl = { ttlMs: 0, keepTtl: true };
-const BACKOFF: Backoff = { firstMs: 4, maxMs: 250 };
-/**
- * A failed swap returns the new record, so a second one follows without a pause or a read. It thus
- * overtakes the next update of the client that won, whose queue would otherwise starve all others.
- */
-const SWAPS_PER_READ = 2;
+/** For conflicts with writers that take no turns, such as `put`. */
+const BACKOFF: Backoff = { firstMs: 2, maxMs: 125 };
+const ONE_AT_A_TIME = { min: 1, max: 1 };
 /** A swap does not send a longer value back, since both values must fit into one command. */
 const MAX_COMPARED_BYTES = 64 * KIB;
 
 /** What an update can wait for at its deadline. Reads and swaps have their own errors. */
 const DELAYS = {
-  queue: "it waited for this client's earlier updates of the key",
+  queue: "the key is overloaded with this client's earlier updates",
   change: 'its function had not returned. That function must not wait for an update of its key',
   backoff: 'other writers kept changing the key',
 } as const;
 
 interface Update {
   readonly key: Key;
+  readonly name: ByteString;
   readonly change: Change;
   readonly options: UpdateOptions;
   readonly deadlineMs: number;
@@ -55,10 +48,12 @@ interface Update {
 export class Updates {
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
-  readonly #turns = new Turns();
+  readonly #gates = new Map<ByteString, CallGate>();
+  readonly #turns: UpdateTurns;
   readonly #closed = sharedController();
 
-  constructor(calls: RegistryCalls, commit: Commit) {
+  constructor(calls: RegistryCalls, commit: Commit, takeLock: TakeLock) {
+    this.#turns = new UpdateTurns(calls.environment, takeLock);
     this.#calls = calls;
     this.#commit = commit;
   }
@@ -66,27 +61,39 @@ export class Updates {
   async update(key: Key, change: Change, options: UpdateOptions): Promise<Found> {
     const name = encodeKey(key);
     checkChange(change);
-    const { deadlineMs } = this.#calls.deadline(options, 'update');
+    const deadline = this.#calls.deadline(options, 'update');
     // Rejects an invalid TTL also while the key exists.
     ttlOf(options);
     const update: Update = {
       key: typeof key === 'string' ? key : Uint8Array.from(key),
+      name,
       change,
       options: { ...options },
-      deadlineMs,
+      deadlineMs: deadline.deadlineMs,
       end: new WaitEnd(),
       waitsFor: 'queue',
     };
-    this.#limit(update, `the update of '${textOf(name)}'`);
+    const gate = this.#gateOf(name);
+    // Even a free gate is awaited, so that the writes of this tick are sent before the read.
+    await (gate.tryEnter() || gate.wait(deadline));
     try {
-      return await this.#turns.run(
-        name,
-        () => this.#run(update),
-        (turn) => update.end.race(turn),
-      );
+      this.#limit(update);
+      return await this.#run(update);
     } finally {
       update.end.dispose();
+      this.#turns.end(name);
+      gate.leave();
+      if (gate.isIdle) this.#gates.delete(name);
     }
+  }
+
+  #gateOf(name: ByteString): CallGate {
+    let gate = this.#gates.get(name);
+    if (gate === undefined) {
+      gate = new CallGate(this.#calls.environment, ONE_AT_A_TIME, () => timedOut(name, 'queue'));
+      this.#gates.set(name, gate);
+    }
+    return gate;
   }
 
   /** Ends the updates that wait. */
@@ -94,53 +101,86 @@ export class Updates {
     this.#closed.abort();
   }
 
-  #limit(update: Update, what: string): void {
+  #limit(update: Update): void {
     const { environment } = this.#calls;
-    const { signal } = update.options;
+    const { name, options, deadlineMs } = update;
+    const { signal } = options;
     update.end
-      .onAbortOf(signal, () => abortError(signal!, what))
+      .onAbortOf(signal, () => abortError(signal!, `the update of '${textOf(name)}'`))
       .onAbortOf(this.#closed.signal, registryClosed)
-      .after(update.deadlineMs - environment.now(), environment, () => {
-        const remedy = 'Pass a longer timeout, or use increment or several keys for busy data';
-        const text = `${what} timed out: ${DELAYS[update.waitsFor]}. ${remedy}`;
-        return new HoldfastError('timeout', text, { outcome: 'not-applied' });
-      });
+      .after(deadlineMs - environment.now(), environment, () => timedOut(name, update.waitsFor));
   }
 
   async #run(update: Update): Promise<Found> {
     const { environment } = this.#calls;
+    const { name, end } = update;
     for (let failures = 0; ; failures++) {
-      let record = await getKey(this.#calls, update.key, this.#callOptions(update));
-      for (let swaps = 0; swaps < SWAPS_PER_READ; swaps++) {
-        const attempt = await this.#attempt(update, record);
-        if (attempt.isFinal) return attempt.record;
-        ({ record } = attempt);
+      end.throwIfEnded();
+      if (this.#turns.begin(name)) {
+        update.waitsFor = 'backoff';
+        const leftMs = update.deadlineMs - environment.now();
+        await end.race(this.#turns.take(name, leftMs, () => end.error === undefined));
       }
-      const delayMs = jitteredBackoffMs(BACKOFF, failures, environment.random());
-      await pause(delayMs, environment, update.end.signal);
+      const before = await getKey(this.#calls, update.key, this.#callOptions(update));
+      const result = await this.#attempt(update, before);
+      if (result !== 'conflict') return result;
+      this.#turns.noteContention(name);
+      if (failures === 0) continue;
+      const delayMs = jitteredBackoffMs(BACKOFF, failures - 1, environment.random());
+      await pause(delayMs, environment, end.signal);
     }
   }
 
-  async #attempt(update: Update, before: Found): Promise<{ isFinal: boolean; record: Found }> {
+  async #attempt(update: Update, before: Found): Promise<Found | 'conflict'> {
     const { key, options, end } = update;
     const { link, environment } = this.#calls;
-    const keepsTtl = before?.expiresAt !== undefined && supports(link.level ?? 0, 'keepTtl');
+    const keepsTtl = before?.expiresAt !== undefined;
     // These copy the value, which the function may alter.
     const conditions = keepsTtl ? sameContent(key, before) : sameRevision(key, before);
     const readAtMs = environment.now();
     end.throwIfEnded();
     update.waitsFor = 'change';
     const value = await end.race(Promise.resolve(before).then(update.change));
-    if (value === undefined || value === before) return { isFinal: true, record: before };
+    if (value === undefined || value === before) return before;
     update.waitsFor = 'backoff';
-    const ttl = keepsTtl ? KEEP_TTL : ttlLeft(before, environment.now() - readAtMs);
-    const { session } = options;
-    const { succeeded, results } = await transaction(this.#commit)
-      .if(...conditions)
-      .then(before ? replaceOperation(before, value, ttl) : putOperation(key, value, options))
-      .else(rereadOperation(key))
-      .commit({ ...this.#callOptions(update), ...(session !== undefined && { session }) });
-    return { isFinal: succeeded, record: results[0] };
+    if (before === undefined) {
+      return await this.#swap(update, conditions, putOperation(key, value, options));
+    }
+    const mayLackLevel = keepsTtl && !supports(link.level ?? 0, 'keepTtl');
+    try {
+      const ttl = keepsTtl ? KEEP_TTL : { ttlMs: 0 };
+      return await this.#swap(update, conditions, replaceOperation(before, value, ttl));
+    } catch (error) {
+      if (!mayLackLevel || !isRejected(error, 'invalid-command', 'overloaded')) throw error;
+      const put = replaceOperation(before, value, ttlLeft(before, environment.now() - readAtMs));
+      return await this.#swap(update, sameRevision(key, before), put);
+    }
+  }
+
+  async #swap(
+    update: Update,
+    conditions: readonly Comparison[],
+    put: Operation<RegistryRecord>,
+  ): Promise<RegistryRecord | 'conflict'> {
+    const { session } = update.options;
+    const commit = async (...reads: Operation<boolean>[]): Promise<RegistryRecord | 'conflict'> => {
+      const { succeeded, results } = await transaction(this.#commit)
+        .if(...conditions)
+        .then(put, ...reads)
+        .commit({ ...this.#callOptions(update), ...(session !== undefined && { session }) });
+      if (results[1] === true) this.#turns.noteContention(update.name);
+      return succeeded ? results[0] : 'conflict';
+    };
+    const lock = this.#turns.lockToRead(update.name);
+    if (lock === undefined) return await commit();
+    try {
+      return await commit(isLockedOperation(lock));
+    } catch (error) {
+      if (!isRejected(error, 'denied', 'too-large')) throw error;
+      const result = await commit();
+      this.#turns.disable();
+      return result;
+    }
   }
 
   /** Returns the options for an update's next request. Throws if the update has ended. */
@@ -151,10 +191,23 @@ export class Updates {
   }
 }
 
-/** Stands in for `keepTtl` below its level. The key then expires later by about a round trip. */
-function ttlLeft(before: Found, passedMs: number): KeyTtl {
-  const ttlMs = before?.ttlMs;
-  return { ttlMs: ttlMs === undefined ? 0 : Math.max(1, Math.floor(ttlMs - passedMs)) };
+function timedOut(name: ByteString, waitsFor: keyof typeof DELAYS): HoldfastError {
+  const remedy = 'Pass a longer timeout, or use increment or several keys for busy data';
+  const text = `the update of '${textOf(name)}' ran out of time: ${DELAYS[waitsFor]}. ${remedy}`;
+  return new HoldfastError('timeout', text);
+}
+
+function isRejected(error: unknown, ...codes: readonly string[]): boolean {
+  if (!(error instanceof HoldfastError)) return false;
+  return error.outcome === 'not-applied' && codes.includes(error.code);
+}
+
+/**
+ * Stands in for `keepTtl` while the cluster cannot rise to its level. The key then expires later by
+ * about a round trip.
+ */
+function ttlLeft({ ttlMs = 0 }: RegistryRecord, passedMs: number): KeyTtl {
+  return { ttlMs: Math.max(1, Math.floor(ttlMs - passedMs)) };
 }
 
 function sameRevision(key: Key, before: Found): readonly Comparison[] {

@@ -29,6 +29,8 @@ export interface Known {
   readonly identity: ReleaseIdentity | undefined;
   /** Whether this is a spare: a replica that is not a member, but may become one at any time. */
   readonly isSpare?: boolean;
+  /** Whether its last hello counts, even if it is silent or away. */
+  readonly isTrusted?: boolean;
 }
 
 interface ClusterLevelOptions {
@@ -167,8 +169,8 @@ export class ClusterLevel {
   }
 
   /** On the leader, raises the level without a delay. Returns false if it cannot do so now. */
-  raise(reason: string): boolean {
-    const target = this.#ready();
+  raise(reason: string, members: readonly Known[] = this.members()): boolean {
+    const target = this.#ready(members);
     if (target === undefined) return false;
     if (this.#raft.changeMembership(target, this.#stamp()).type !== 'appended') return false;
     if (this.#service?.keepsRollback === true) {
@@ -242,14 +244,14 @@ export class ClusterLevel {
   }
 
   /** The target membership if level or version may rise automatically, ignoring `levelDelayMs`. */
-  #ready(): MembershipTarget | undefined {
+  #ready(known?: readonly Known[]): MembershipTarget | undefined {
     const { membership } = this.#raft;
     const { release } = this.#peers;
     const mayRise =
       levelOf(membership) < release.newestLevel ||
       machineVersionOf(membership) < versionOf(release);
     if (!mayRise) return undefined;
-    const members = this.members();
+    const members = known ?? this.members();
     const target = this.#upgradeTarget(members);
     if (!raisesVersions(membership, target) || this.unreachable(members) !== undefined)
       return undefined;
@@ -280,6 +282,20 @@ export class ClusterLevel {
       identity: id === own ? release : this.#peers.releaseOf(id),
     }));
     return [...members, ...(this.#spares?.() ?? [])];
+  }
+
+  /**
+   * Like `members`, but an absent member counts if it last ran the same release as this node. A
+   * waiting command outweighs the chance that it is being rolled back.
+   */
+  membersForUse(): Known[] {
+    const { newestLevel } = this.#peers.release;
+    return this.members().map((member) => {
+      const identity = member.identity ?? this.#peers.lastReleaseOf(member.id);
+      return identity?.newestLevel === newestLevel && !identity.holdsLevel
+        ? { ...member, identity, isTrusted: true }
+        : member;
+    });
   }
 
   /** Names the member that keeps the level from rising, and why; undefined when none does. */
@@ -318,7 +334,7 @@ export class ClusterLevel {
   #silent(members: readonly Known[]): string | undefined {
     if (!this.leads || this.isUnused()) return undefined;
     const others = members.filter(({ id, isSpare }) => id !== this.#runtime.id && !isSpare);
-    const silent = others.find(({ id }) => this.#peers.isSilent(id));
+    const silent = others.find(({ id, isTrusted }) => !isTrusted && this.#peers.isSilent(id));
     return silent && `${silent.id} does not respond, and may run an older release`;
   }
 

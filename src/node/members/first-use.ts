@@ -59,7 +59,7 @@ export class FirstUse {
       const why = level.status().waitsFor ?? 'upgrade all members';
       return new HoldfastError('invalid-command', `${rule}; ${why}`);
     }
-    return level.raise(REASON) ? undefined : this.#notNow(rule);
+    return level.raise(REASON, level.membersForUse()) ? undefined : this.#notNow(rule);
   }
 
   /** Leaves it to `apply` to reject a command for a machine that a member lacks or holds back. */
@@ -71,12 +71,13 @@ export class FirstUse {
     return this.#notNow(`state machine ${wanted.join(', ')} is not active yet`);
   }
 
-  /** Clients retry this error until their timeout. */
+  /** Clients retry this error, but for an absent member only while no other write waits. */
   #notNow(rule: string): HoldfastError {
     const { level } = this.#parts;
     const absent = level.unreachable(level.members());
     const why = absent ? `${absent}: start it again, or replace it by a new replica` : BUSY;
-    const fields = { retryAfterMs: RETRY_MS };
+    const mayLast = absent !== undefined && !level.awaitsSpares;
+    const fields = { retryAfterMs: RETRY_MS, ...(mayLast && { reason: 'absent-member' as const }) };
     return new HoldfastError('overloaded', `${rule}; ${why}`, { fields });
   }
 }

@@ -197,8 +197,8 @@ export class MachineVersions {
   ready(): Versions {
     const versions = this.#due();
     const needsLevel = this.#keepsRollback && this.#hasOpen(versions) && this.#level.isUnopposed;
-    if (needsLevel && !this.#level.raise('new code of a state machine becomes active')) return NONE;
-    return versions;
+    const reason = 'new code of a state machine becomes active';
+    return needsLevel && !this.#level.raise(reason, this.#level.membersForUse()) ? NONE : versions;
   }
 
   #due(): Versions {
@@ -214,14 +214,21 @@ export class MachineVersions {
     const isDue = ([name, version]: [string, number]): boolean => {
       if (approved.get(name) === version) return true;
       if (this.#machine.machines?.inForce.has(name) === true) return mayRise;
-      return this.#usedNames.has(name) || (mayRise && !this.#keepsRollback);
+      return mayRise && !this.#keepsRollback;
     };
-    return new Map([...versions].filter(isDue));
+    return new Map([...[...versions].filter(isDue), ...this.#dueForUse()]);
+  }
+
+  /** The new machines that a command waits for. */
+  #dueForUse(): (readonly [string, number])[] {
+    const isWanted = (name: string): boolean =>
+      this.#usedNames.has(name) && this.#machine.machines?.inForce.has(name) !== true;
+    if (![...this.#usedNames].some(isWanted)) return [];
+    return [...this.#allHave(this.#level.membersForUse())].filter(([name]) => isWanted(name));
   }
 
   /** The machines that all members have, in the highest versions that all support. */
-  #allHave(): Versions {
-    const members = this.#level.members();
+  #allHave(members: readonly Known[] = this.#level.members()): Versions {
     if (this.#level.unreachable(members) !== undefined) return NONE;
     const [first = NONE, ...others] = members.map(({ identity }) => identity?.machines ?? NONE);
     const common = Array.from(first, ([name, version]): [string, number] => {

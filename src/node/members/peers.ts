@@ -51,6 +51,8 @@ export class Peers {
   /** See `Runtime.slackMs`. */
   readonly slackMs: () => number;
   readonly positions: KnownPositions = new KnownPositions();
+  /** The release that each peer announced when it last connected. */
+  readonly #releases = new Map<NodeId, ReleaseIdentity>();
   readonly #promises = new Map<NodeId, number>();
   readonly #isConnected = (id: NodeId): boolean => this.#connected.has(id);
   /** Each peer's memory budget for the state, as announced when it last connected. */
@@ -108,8 +110,12 @@ export class Peers {
 
   /** The release of a connected peer. */
   releaseOf(id: NodeId): ReleaseIdentity | undefined {
-    const peer = this.#connected.get(id);
-    return peer === undefined ? undefined : (peer.release ?? FIRST_RELEASE);
+    return this.#connected.has(id) ? this.#releases.get(id) : undefined;
+  }
+
+  /** The release of a peer that this process has seen, even if it is away now. */
+  lastReleaseOf(id: NodeId): ReleaseIdentity | undefined {
+    return this.#releases.get(id);
   }
 
   /**
@@ -191,6 +197,7 @@ export class Peers {
 
   seen(peer: PeerIdentity): void {
     this.#connected.set(peer.id, peer);
+    this.#releases.set(peer.id, peer.release ?? FIRST_RELEASE);
     if (peer.start === undefined) this.#promises.delete(peer.id);
     else this.#promises.set(peer.id, peer.start.promisedMs);
     if (peer.stateBudget === undefined) this.#budgets.delete(peer.id);

@@ -1,0 +1,109 @@
+/** A queue in front of a `CallWindow`. Writes have their own, the `WriteQueue`. */
+import type { HoldfastError } from '../../base/index.ts';
+import { onAbort } from '../../system/index.ts';
+import { abortedBy } from '../link/errors.ts';
+import { NO_DEADLINE, type CallDeadline } from '../time/call-deadline.ts';
+import { Alarm, Deadlines } from '../time/deadlines.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { CallWindow, type WindowSizes } from './call-window.ts';
+import { Rejections } from './rejections.ts';
+
+/** An element of the ring of waiting calls. */
+class Waiter {
+  previous: Waiter = this;
+  next: Waiter = this;
+  /** Starts or rejects the call, and so removes it from the ring. */
+  onTurn: (() => void) | undefined = undefined;
+}
+
+export class CallGate {
+  readonly #environment: ClientEnvironment;
+  readonly #window: CallWindow;
+  readonly #rejections: Rejections;
+  readonly #deadlines: Deadlines<Alarm>;
+  readonly #end = new Waiter();
+  #inFlight = 0;
+  /** The calls in flight and those that wait. */
+  #load = 0;
+
+  constructor(environment: ClientEnvironment, sizes: WindowSizes, error: () => HoldfastError) {
+    this.#environment = environment;
+    this.#window = new CallWindow(environment, sizes);
+    this.#rejections = new Rejections(environment, error);
+    this.#deadlines = new Deadlines(environment);
+  }
+
+  get isIdle(): boolean {
+    return this.#load === 0;
+  }
+
+  /** Starts a call if the window has capacity. Otherwise the caller must `wait`. */
+  tryEnter(): boolean {
+    if (this.#load >= this.#window.size) return false;
+    this.#load++;
+    this.#inFlight++;
+    return true;
+  }
+
+  /** Resolves once the call has started, or rejects if it could no longer finish. */
+  wait({ deadlineMs, signal }: CallDeadline): Promise<void> {
+    const sinceMs = this.#environment.now();
+    if (signal?.aborted === true) return Promise.reject(abortedBy(signal));
+    if (!this.#window.mayWait(this.#load, deadlineMs - sinceMs)) return this.#rejections.later();
+    return new Promise((resolve, reject) => {
+      const waiter = this.#append();
+      const stopWaiting = (): void => {
+        ignoreAbort();
+        this.#remove(waiter, timeout);
+      };
+      const fail = (error: HoldfastError = this.#rejections.error()): void => {
+        stopWaiting();
+        this.#window.dropped(--this.#load);
+        reject(error);
+      };
+      const timeout = new Alarm(deadlineMs, fail);
+      const ignoreAbort = onAbort(signal, () => fail(abortedBy(signal!)));
+      this.#deadlines.add(timeout);
+      waiter.onTurn = () => {
+        if (!this.#window.mayStart(this.#inFlight, sinceMs, deadlineMs)) return fail();
+        stopWaiting();
+        this.#inFlight++;
+        resolve();
+      };
+    });
+  }
+
+  /** Ends a call that has started. */
+  leave(deadline: CallDeadline = NO_DEADLINE): void {
+    this.#window.ended(--this.#load, deadline);
+    this.#startNext();
+  }
+
+  /** Like `leave`, for a call that has given up. */
+  abandon(): void {
+    this.#window.dropped(--this.#load);
+    this.#startNext();
+  }
+
+  #startNext(): void {
+    this.#inFlight--;
+    while (this.#inFlight < Math.min(this.#load, this.#window.size)) this.#end.next.onTurn!();
+  }
+
+  #append(): Waiter {
+    const waiter = new Waiter();
+    waiter.next = this.#end;
+    waiter.previous = this.#end.previous;
+    waiter.previous.next = this.#end.previous = waiter;
+    this.#load++;
+    return waiter;
+  }
+
+  #remove(waiter: Waiter, timeout: Alarm): void {
+    waiter.previous.next = waiter.next;
+    waiter.next.previous = waiter.previous;
+    waiter.previous = waiter.next = waiter;
+    this.#deadlines.delete(timeout);
+    if (this.#deadlines.size === 0) this.#deadlines.disarm();
+  }
+}

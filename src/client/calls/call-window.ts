@@ -1,0 +1,127 @@
+/** The rule that admits a client's calls; see docs/internals/decisions/overload.md. */
+import type { CallDeadline } from '../time/call-deadline.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+
+/** The bounds of the number of calls in flight. A window begins with the upper one. */
+export interface WindowSizes {
+  readonly min: number;
+  readonly max: number;
+}
+
+export const REQUEST_WINDOW: WindowSizes = { min: 256, max: 4_096 };
+/** With 1,024 locks in flight, their tickets would get too old, and each would take two trips. */
+export const SESSION_WINDOW: WindowSizes = { min: 256, max: 512 };
+
+/**
+ * A window holds the calls that are served in this share of their timeout, up to this time. A
+ * shorter time would throttle a busy process, whose every response takes seconds.
+ */
+const IN_FLIGHT_SHARE = 0.6;
+const MAX_IN_FLIGHT_MS = 3_000;
+/** Each sent call that times out shrinks the window. */
+const TIMEOUT_FACTOR = 0.99;
+/** A rate is measured over at least this time, and this many calls. */
+const PERIOD_MS = 500;
+const PERIOD_CALLS = 16;
+/** An expected time is multiplied by this, since the rate varies. */
+const MARGIN = 1.25;
+/** A call that has waited needs this share of its wait as a reserve, for a pause of the node. */
+const RESERVE_SHARE = 0.1;
+const MAX_RESERVE_MS = 500;
+/** The share of its time that a new call may wait once the window sheds calls. */
+const SHEDDING_SHARE = 0.1;
+
+interface Rate {
+  readonly perMs: number;
+  /** Whether calls had to wait. Otherwise the rate shows the demand, and not the capacity. */
+  readonly isCapacity: boolean;
+}
+
+const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
+
+export class CallWindow {
+  size: number;
+  readonly #environment: ClientEnvironment;
+  readonly #sizes: WindowSizes;
+  /** Undefined while few calls are in progress. */
+  #period: { readonly sinceMs: number; served: number; peak: number } | undefined = undefined;
+  #lastRate = UNKNOWN;
+  /** The better of the last two rates, since one pause predicts nothing. */
+  #capacityPerMs = Infinity;
+  /** Calls with a timeout below this are shed, since one of them could not be served. */
+  #shedsBelowMs = 0;
+
+  constructor(environment: ClientEnvironment, sizes: WindowSizes) {
+    this.#environment = environment;
+    this.#sizes = sizes;
+    this.size = sizes.max;
+  }
+
+  /** Whether calls have had to wait for a second or more. */
+  get isSaturated(): boolean {
+    return this.#capacityPerMs < Infinity;
+  }
+
+  /** Records the end of a call that says nothing about the rate. */
+  dropped(load: number): void {
+    if (load === 0) this.#reset();
+  }
+
+  /** Records the end of a sent call. `load` counts the calls that remain, in flight or waiting. */
+  ended(load: number, { deadlineMs, timeoutMs = Infinity }: CallDeadline): void {
+    const { min } = this.#sizes;
+    if (this.#period === undefined && load < min) return;
+    if (load === 0) return this.#reset();
+    const nowMs = this.#environment.now();
+    const period = (this.#period ??= { sinceMs: nowMs, served: 0, peak: 0 });
+    period.peak = Math.max(period.peak, load);
+    if (nowMs >= deadlineMs) {
+      this.size = Math.max(min, Math.floor(TIMEOUT_FACTOR * Math.min(this.size, load)));
+      return;
+    }
+    if (++period.served < PERIOD_CALLS || nowMs - period.sinceMs < PERIOD_MS) return;
+    if (period.peak < min) return this.#reset();
+    const perMs = period.served / (nowMs - period.sinceMs);
+    this.#adjustTo({ perMs, isCapacity: period.peak >= this.size }, timeoutMs);
+    this.#period = { sinceMs: nowMs, served: 0, peak: 0 };
+  }
+
+  /** Whether a new call with this timeout may queue behind `load` others. */
+  mayWait(load: number, timeoutMs: number): boolean {
+    if (timeoutMs < this.#shedsBelowMs) {
+      const waitMs = (load - this.size) / this.#capacityPerMs;
+      if (waitMs > SHEDDING_SHARE * timeoutMs) return false;
+    }
+    return this.#fits(load, timeoutMs, timeoutMs);
+  }
+
+  /** Whether a call that has waited can still finish, behind those in flight. */
+  mayStart(inFlight: number, sinceMs: number, deadlineMs: number): boolean {
+    const nowMs = this.#environment.now();
+    // While all sent calls time out, no rate can be measured. So some must start with more time.
+    const isBlind = this.size < this.#sizes.max && !this.isSaturated;
+    const reserveMs = Math.min((isBlind ? 1 : RESERVE_SHARE) * (nowMs - sinceMs), MAX_RESERVE_MS);
+    return this.#fits(inFlight, deadlineMs - nowMs - reserveMs, deadlineMs - sinceMs);
+  }
+
+  #fits(ahead: number, leftMs: number, timeoutMs: number): boolean {
+    if ((MARGIN * (ahead + 1)) / this.#capacityPerMs < leftMs) return true;
+    this.#shedsBelowMs = Math.max(this.#shedsBelowMs, MARGIN * timeoutMs);
+    return false;
+  }
+
+  #adjustTo(rate: Rate, timeoutMs: number): void {
+    const { min, max } = this.#sizes;
+    const perMs = Math.max(rate.perMs, this.#lastRate.perMs);
+    const inFlightMs = Math.min(IN_FLIGHT_SHARE * timeoutMs, MAX_IN_FLIGHT_MS);
+    this.size = Math.max(min, Math.min(max, Math.floor(perMs * inFlightMs)));
+    this.#capacityPerMs = rate.isCapacity && this.#lastRate.isCapacity ? perMs : Infinity;
+    if (!rate.isCapacity) this.#shedsBelowMs = 0;
+    this.#lastRate = rate;
+  }
+
+  #reset(): void {
+    this.#adjustTo(UNKNOWN, Infinity);
+    this.#period = undefined;
+  }
+}

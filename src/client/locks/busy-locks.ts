@@ -1,0 +1,71 @@
+/**
+ * Bounds the callers that one client adds to the queue of a lock that is known to be taken. In a
+ * longer queue each would get the lock just as it gives up, and each needs a session.
+ */
+import { HoldfastError } from '../../base/index.ts';
+import type { ByteString } from '../../registry/schema/index.ts';
+import { CallGate } from '../calls/call-gate.ts';
+import { countLockWaiter } from '../calls/work-metrics.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { textOf } from '../values/records.ts';
+import type { LockRequest } from './lock-values.ts';
+
+const QUEUED_CALLERS = { min: 128, max: 128 };
+
+export class BusyLocks {
+  readonly #environment: ClientEnvironment;
+  readonly #gates = new Map<ByteString, CallGate>();
+
+  constructor(environment: ClientEnvironment) {
+    this.#environment = environment;
+  }
+
+  /** Counts a lock as busy at least until `granted` has settled. */
+  during<T>(name: ByteString, granted: Promise<T>): Promise<T> {
+    if (this.#gates.has(name)) return granted;
+    const gate = new CallGate(this.#environment, QUEUED_CALLERS, () => tooManyWaiters(name));
+    this.#gates.set(name, gate);
+    gate.tryEnter();
+    return this.#leaveAfter(name, gate, granted);
+  }
+
+  /** Calls `take` once few enough callers of this client are in the lock's queue. */
+  async admit<T>(
+    name: ByteString,
+    request: LockRequest,
+    take: (request: LockRequest) => Promise<T>,
+  ): Promise<T> {
+    const gate = this.#gates.get(name)!;
+    if (gate.tryEnter()) return await this.#leaveAfter(name, gate, take(request));
+    const sinceMs = this.#environment.now();
+    const deadlineMs = sinceMs + (request.waitMs ?? Infinity);
+    await gate.wait({ deadlineMs, signal: request.options.signal }).finally(countLockWaiter());
+    const waitedMs = this.#environment.now() - sinceMs;
+    return await this.#leaveAfter(name, gate, take({ ...request, waitedMs }));
+  }
+
+  /** Whether the request has to pass `admit`. */
+  concerns(name: ByteString, { options }: LockRequest): boolean {
+    return options.try !== true && this.#gates.has(name);
+  }
+
+  async #leaveAfter<T>(name: ByteString, gate: CallGate, granted: Promise<T>): Promise<T> {
+    try {
+      const result = await granted;
+      gate.leave();
+      return result;
+    } catch (error) {
+      gate.abandon();
+      throw error;
+    } finally {
+      if (gate.isIdle) this.#gates.delete(name);
+    }
+  }
+}
+
+function tooManyWaiters(name: ByteString): HoldfastError {
+  const why = 'too many callers of this client are ahead of this one';
+  const remedy = 'Hold it for a shorter time, use several locks, or raise `wait`';
+  const text = `lock '${textOf(name)}' is overloaded: ${why}. ${remedy}`;
+  return new HoldfastError('lock-timeout', text);
+}

@@ -1,0 +1,112 @@
+/**
+ * Lets the clients that update one key take turns, by a lock beside that key. The lock is only
+ * advice: each swap still compares the key, so an update that gets no turn may go on without one.
+ */
+import { HoldfastError } from '../../base/index.ts';
+import type { ByteString } from '../../registry/schema/index.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { textOf } from '../values/records.ts';
+
+/** Passing a turn on takes two writes, so a turn lasts for several updates in a row. */
+const TURN_UPDATES = 8;
+const TURN_MS = 100;
+/** An update waits for its turn for this share of its remaining time: the holder may hang. */
+const WAIT_SHARE = 1 / 2;
+/** After a wait in vain, a key's updates take no turns for this many times that wait. */
+const PAUSE_FACTOR = 2;
+const MAX_KEYS = 1_024;
+/** Leaves space for the suffix, within the smallest default of `maxKeyBytes`. */
+const MAX_NAME_BYTES = 1_000;
+
+export interface TurnLock {
+  /** Whether another client held the lock when it was requested. */
+  readonly hasWaited: boolean;
+  dispose(): Promise<unknown>;
+}
+
+export type TakeLock = (name: ByteString, waitMs: number) => Promise<TurnLock>;
+
+interface Turn {
+  readonly lock: TurnLock;
+  readonly untilMs: number;
+  updates: number;
+  cancelEnd?: () => void;
+}
+
+export class UpdateTurns {
+  readonly #environment: ClientEnvironment;
+  readonly #takeLock: TakeLock;
+  /** The keys whose next update needs a turn. */
+  readonly #contended = new Set<ByteString>();
+  readonly #held = new Map<ByteString, Turn>();
+  readonly #pausedUntilMs = new Map<ByteString, number>();
+  #isPermitted = true;
+
+  constructor(environment: ClientEnvironment, takeLock: TakeLock) {
+    this.#environment = environment;
+    this.#takeLock = takeLock;
+  }
+
+  /** The lock that a swap reads, to learn whether another client has a turn. */
+  lockToRead(key: ByteString): ByteString | undefined {
+    return this.#isPermitted && !this.#held.has(key) ? lockOf(key) : undefined;
+  }
+
+  noteContention(key: ByteString): void {
+    if (this.#held.has(key) || !this.#isPermitted) return;
+    if (this.#environment.now() < (this.#pausedUntilMs.get(key) ?? -Infinity)) return;
+    if (this.#contended.size >= MAX_KEYS) this.#contended.clear();
+    this.#contended.add(key);
+  }
+
+  /** Stops using the locks, since the client's user may not read or take one. */
+  disable(): void {
+    this.#isPermitted = false;
+    this.#contended.clear();
+  }
+
+  /** Continues the present turn, if there is one. Returns whether `take` must be called. */
+  begin(key: ByteString): boolean {
+    this.#held.get(key)?.cancelEnd?.();
+    return this.#contended.delete(key);
+  }
+
+  /** Waits for a turn, and never rejects. `isWanted` says whether the update still runs. */
+  async take(key: ByteString, leftMs: number, isWanted: () => boolean): Promise<void> {
+    const sinceMs = this.#environment.now();
+    const waitMs = Math.max(1, Math.floor(WAIT_SHARE * leftMs));
+    try {
+      const lock = await this.#takeLock(lockOf(key), waitMs);
+      if (!isWanted()) return void lock.dispose();
+      this.#held.set(key, { lock, untilMs: this.#environment.now() + TURN_MS, updates: 0 });
+    } catch (error) {
+      const nowMs = this.#environment.now();
+      if (this.#pausedUntilMs.size >= MAX_KEYS) this.#pausedUntilMs.clear();
+      this.#pausedUntilMs.set(key, nowMs + PAUSE_FACTOR * (nowMs - sinceMs));
+      if (!(error instanceof HoldfastError) || error.code !== 'denied') return;
+      const text = `updates of '${textOf(key)}' compete with other writers, and cannot take turns`;
+      const remedy = 'grant this user the permission `lock` on a prefix of that key';
+      if (this.#isPermitted) this.#environment.warn?.(`${text}: ${remedy}`);
+      this.disable();
+    }
+  }
+
+  /** Ends an update. Its turn ends too, unless the next update follows at once. */
+  end(key: ByteString): void {
+    const turn = this.#held.get(key);
+    if (turn === undefined) return;
+    const pass = (): void => {
+      this.#held.delete(key);
+      void turn.lock.dispose();
+      if (turn.lock.hasWaited) this.noteContention(key);
+    };
+    turn.cancelEnd?.();
+    if (++turn.updates >= TURN_UPDATES || this.#environment.now() >= turn.untilMs) pass();
+    else turn.cancelEnd = this.#environment.setTimer(0, pass);
+  }
+}
+
+/** The name begins with the key, so that a permission for a prefix covers it. */
+function lockOf(key: ByteString): ByteString {
+  return `${key.slice(0, MAX_NAME_BYTES)} (update)`;
+}

@@ -1,0 +1,77 @@
+/** The rule of admission, in front of a server that serves one call in each millisecond. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CallGate } from '../../src/client/calls/call-gate.ts';
+import { REQUEST_WINDOW } from '../../src/client/calls/call-window.ts';
+import { overloadError } from '../../src/client/calls/rejections.ts';
+import { VirtualTime } from './support/virtual-time.ts';
+
+const STEP_MS = 100;
+
+function server(usualTimeoutMs = 5_000) {
+  const time = new VirtualTime();
+  const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
+  const started: { at: number; deadlineMs: number }[] = [];
+  const tally = { calls: 0, served: [] as number[], late: 0, rejected: 0 };
+  const call = (count: number, timeoutMs = usualTimeoutMs) => {
+    for (let i = 0; i < count; i++) {
+      const one = { at: tally.calls++, deadlineMs: time.now() + timeoutMs, signal: undefined };
+      const start = () => started.push(one);
+      if (gate.tryEnter()) start();
+      else gate.wait(one).then(start, () => tally.rejected++);
+    }
+  };
+  const run = async (forMs: number, callsPerMs: number, servedPerMs = 1) => {
+    for (let ms = 0; ms < forMs; ms += STEP_MS) {
+      await time.advance(STEP_MS);
+      call(callsPerMs * STEP_MS);
+      for (const { at, deadlineMs } of started.splice(0, servedPerMs * STEP_MS)) {
+        if (time.now() > deadlineMs) tally.late++;
+        else tally.served.push(at);
+        gate.leave({ deadlineMs, timeoutMs: usualTimeoutMs, signal: undefined });
+      }
+    }
+  };
+  return { gate, tally, call, run };
+}
+
+for (const factor of [2, 5]) {
+  test(`[LOAD-1] at ${factor} times the capacity, every started call ends in time`, async () => {
+    const { gate, tally, run } = server();
+    await run(12_000, factor);
+    assert.deepEqual([tally.served.length, tally.late], [12_000, 0]);
+    await run(4_000, 0);
+    assert.ok(gate.isIdle, 'the backlog was short');
+    assert.equal(tally.served.length + tally.rejected, tally.calls);
+  });
+}
+
+test('[LOAD-2] a burst with enough time completes in order, beside rejected calls', async () => {
+  const { tally, call, run } = server();
+  call(12_000, 20_000);
+  await run(3_000, 0);
+  call(1);
+  call(100, 20_000);
+  await run(10_000, 0);
+  assert.deepEqual([tally.served.length, tally.rejected], [12_100, 1]);
+  assert.deepEqual(
+    tally.served,
+    tally.served.toSorted((a, b) => a - b),
+  );
+});
+
+test('[LOAD-2] one pause of the cluster causes no rejection', async () => {
+  const { tally, run } = server();
+  await run(1_000, 3, 8);
+  await run(2_500, 3, 0);
+  await run(3_000, 3, 8);
+  assert.equal(tally.served.length, tally.calls);
+});
+
+test('[LOAD-1] the window follows a short timeout', async () => {
+  const { tally, run } = server(1_000);
+  await run(5_000, 2);
+  const [served, late] = [tally.served.length, tally.late];
+  await run(5_000, 2);
+  assert.deepEqual([tally.served.length - served, tally.late], [5_000, late]);
+});

@@ -1,0 +1,123 @@
+/** A client that makes more calls than its cluster can serve. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HoldfastError } from '../../src/client/index.ts';
+import { MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
+import { failure, raisedHarness } from './support/harness.ts';
+
+const many = <T>(length: number, call: (at: number) => T) =>
+  Array.from({ length }, (_, at) => call(at));
+const VALUE = new Uint8Array(MAX_PART_BYTES);
+const nothing = async () => undefined;
+const endOf = (call: Promise<unknown>) =>
+  call.then(
+    () => 'ok',
+    ({ code, outcome, message }: HoldfastError) =>
+      `${code}, ${outcome}, ${/overloaded/.exec(message)?.[0] ?? message}`,
+  );
+const kinds = (ends: string[]) => [...new Set(ends)].toSorted();
+
+test('[LOAD-1] [LOAD-3] a flood of writes is rejected unsent, but a release is not', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  const lock = await run(registry.lock('held'));
+  const pending: Promise<string>[] = [];
+  const put = () => endOf(registry.put(`key/${pending.length}`, VALUE));
+  // The cluster serves half of the writes, which are too long to be batched.
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'held' : 'served' });
+  const respond = () => (cluster.held.shift()?.(), time.setTimer(5, respond));
+  respond();
+  for (let step = 0; step < 400; step++) {
+    many(10, () => pending.push(put()));
+    await time.advance(25);
+  }
+  await run(lock.unlock());
+  const ends = await run(Promise.all(pending));
+  assert.deepEqual(kinds(ends), ['ok', 'timeout, not-applied, overloaded']);
+  const stored = await run(registry.count({ prefix: 'key/' }));
+  assert.equal(stored, ends.filter((end) => end === 'ok').length);
+});
+
+test('[LOAD-1] reads and locks beyond their windows wait, and fail unsent', async () => {
+  const { registry, cluster, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  cluster.latencyMs = () => 480;
+  const options = { timeout: '1s' };
+  const reads = many(4_100, () => endOf(registry.get('key', options)));
+  const locks = many(520, (at) => endOf(registry.withLock(`${at}`, options, nothing)));
+  assert.deepEqual(kinds(await run(Promise.all(reads))), [
+    'ok',
+    'overloaded, not-applied, overloaded',
+  ]);
+  assert.deepEqual(kinds(await run(Promise.all(locks))), [
+    'ok',
+    'timeout, not-applied, overloaded',
+  ]);
+  assert.equal(cluster.count('lock'), 512);
+});
+
+test('[LOAD-3] a release is exempt from maxInFlight', async () => {
+  const { registry, run } = raisedHarness({ maxInFlight: 1 });
+  const lock = await run(registry.lock('held'));
+  await run(Promise.all([registry.get('key'), lock.unlock()]));
+  assert.deepEqual(await run(registry.lockQueue('held')), []);
+});
+
+test('[LOAD-3] the cleanup of an abandoned lock ends after the TTL of its session', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  let lastMs = 0;
+  cluster.fateOf = ({ type }) => {
+    if (type !== 'propose') return { type: 'served' };
+    lastMs = time.now();
+    return { type: 'lost' };
+  };
+  assert.equal((await run(failure(registry.acquire('a', { ttl: '10s' })))).outcome, 'unknown');
+  await time.advance(60_000);
+  assert.ok(lastMs > 15_000 && lastMs < 30_000, `${lastMs}`);
+});
+
+test('[LOAD-4] further callers of a busy lock wait in their client, in order', async () => {
+  const { registry, another, time, run } = raisedHarness();
+  const held = await run(another().acquire('busy'));
+  const order: number[] = [];
+  const call = (at: number) => registry.withLock('busy', async () => order.push(at));
+  const calls = [call(0)];
+  await time.advance(100);
+  calls.push(...many(150, (at) => call(at + 1)));
+  const impatient = await run(endOf(registry.withLock('busy', { wait: '1s' }, nothing)));
+  assert.equal(impatient, 'lock-timeout, not-applied, overloaded');
+  assert.equal((await run(failure(registry.acquire('busy', { try: true })))).code, 'locked');
+  assert.equal((await run(registry.lockQueue('busy'))).length, 1 + 128);
+  await run(Promise.all([held.unlock(), ...calls]));
+  assert.deepEqual(order, many(151, Number));
+});
+
+test('[LEVEL-53] a write that waits for an absent member gives way to a later one', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  const fields = { retryAfterMs: 200, reason: 'absent-member' } as const;
+  cluster.fateOf = (request) =>
+    request.type === 'propose' && Buffer.from(request.command).includes('first use')
+      ? { type: 'refused', code: 'overloaded', fields }
+      : { type: 'served' };
+  const first = failure(registry.put('key', 'first use')).then(() => time.now());
+  await time.advance(2_000);
+  await run(registry.put('other', '', { timeout: '300ms' }));
+  assert.ok((await first) >= 2_000, 'alone, it waits');
+});
+
+test('[LOAD-2] slow responses alone cause no rejection', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  cluster.fateOf = ({ type }) => {
+    if (type !== 'propose') return { type: 'served' };
+    time.setTimer(2_400, () => cluster.held.shift()!());
+    return { type: 'held' };
+  };
+  const pending: Promise<string>[] = [];
+  for (let step = 0; step < 30; step++) {
+    pending.push(...many(120, () => endOf(registry.put('key', ''))));
+    await time.advance(600);
+  }
+  assert.deepEqual(kinds(await run(Promise.all(pending))), ['ok']);
+});
