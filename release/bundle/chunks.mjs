@@ -18,13 +18,12 @@ function reachedFrom(ids, getModuleInfo) {
  */
 export function chunksFor(uses) {
   let reached;
-  const names = new Map();
   return (id, { getModuleInfo }) => {
     reached ??= Object.entries(uses).map(([use, ids]) => [use, reachedFrom(ids, getModuleInfo)]);
     const users = reached.flatMap(([use, ids]) => (ids.has(id) ? use : []));
     if (users.length === 0 || getModuleInfo(id).isEntry) return undefined;
-    const key = users.join();
-    if (!names.has(key)) names.set(key, `${users[0]}-${names.size}`);
-    return names.get(key);
+    // Rollup loads modules in no fixed order, so the name must follow from the uses alone.
+    const bits = reached.reduce((sum, [, ids]) => 2 * sum + Number(ids.has(id)), 0);
+    return `${users[0]}-${bits}`;
   };
 }
