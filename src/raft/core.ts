@@ -213,7 +213,9 @@ export class Core {
     const { role, pace, electionTimeout } = this;
     if (this.#missesLeader) return electionTimeout;
     // A new election would void the votes that are on their way. A new pre-vote voids nothing.
-    if (role.type === 'preCandidate')
+    // A former leader or candidate has no vote on its way.
+    const isFormer = role.type === 'follower' && !this.leader && this.votedFor === this.id;
+    if (role.type === 'preCandidate' || isFormer)
       return electionTimeout + PRE_VOTE_ITERATIONS * pace.slowestTicks;
     if (this.leader === undefined) return electionTimeout + this.slackTicks;
     // A majority that is not busy replaces a busy leader, and then serves faster.

@@ -126,3 +126,13 @@ export function giveUpLeadership(core: Core, role: LeaderRole): void {
   if (state?.type === 'replicate') sendTimeoutNow(core, role, successor!);
   becomeFollower(core, core.term, undefined);
 }
+
+/**
+ * Whether a leader whose removal is committed should step down now. A busy successor may read the
+ * `timeoutNowRequest` before the last entries, and then loses an election that takes seconds.
+ */
+export function mayRetire(core: Core, role: LeaderRole): boolean {
+  if (core.snapshotUse.holdsLeadership) return false;
+  const successor = core.slackTicks > 0 ? bestSuccessor(core, role) : undefined;
+  return successor === undefined || role.progress.get(successor)!.match === core.log.lastIndex;
+}

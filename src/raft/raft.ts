@@ -6,7 +6,7 @@ import { receive } from './dispatch.ts';
 import { campaignIfDurable, renewTerm, voteBecameDurable } from './elections.ts';
 import { InvariantChecker } from './invariants.ts';
 import { appendMark, propose } from './leader-log.ts';
-import { giveUpLeadership } from './leading.ts';
+import { giveUpLeadership, mayRetire } from './leading.ts';
 import { changeMembership } from './membership-changes.ts';
 import { notePartialMessage } from './patience.ts';
 import { leaseReadIndex, requestRead, uncontestedTicks } from './reads.ts';
@@ -400,7 +400,7 @@ export class Raft {
     return (
       role.announceRoundTo !== 'nobody' ||
       role.replicationDue ||
-      (role.retiring && !this.#core.snapshotUse.holdsLeadership) ||
+      (role.retiring && mayRetire(this.#core, role)) ||
       role.reads.fresh.length > 0 ||
       isTransferReady(this.#core, role)
     );

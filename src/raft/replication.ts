@@ -14,7 +14,7 @@ import {
 } from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import { requestSnapshotChunk, startSnapshot } from './snapshot-sending.ts';
-import { giveUpLeadership } from './leading.ts';
+import { giveUpLeadership, mayRetire } from './leading.ts';
 import { continueTransfer } from './transfer.ts';
 import type {
   AppendResponse,
@@ -59,7 +59,7 @@ export function flushLeader(core: Core, role: LeaderRole): void {
   for (const read of confirmed) completeRead(core, read, core.commitIndex);
   continueTransfer(core, role);
   // This leader's removal is committed, and the followers have now been sent the commit index.
-  if (role.retiring && !core.snapshotUse.holdsLeadership) giveUpLeadership(core, role);
+  if (role.retiring && mayRetire(core, role)) giveUpLeadership(core, role);
 }
 
 function sendHeartbeat(

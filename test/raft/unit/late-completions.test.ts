@@ -211,6 +211,24 @@ test('[RAFT-25] a leader accepts nothing new once its own removal is committed',
   assert.equal(raft.mark(new Uint8Array(1), 0), false);
 });
 
+test('[BUSY-1] a removed leader waits until a busy successor has its whole log', () => {
+  const raft = newLeader(ABC);
+  raft.setPace({ slowestTicks: 10, majorityTicks: 10 });
+  accept(raft, B, 1);
+  const target = { voters: ids('b', 'c'), learners: [], promotable: [] };
+  raft.changeMembership({ ...target, members: membersOf(['b', 'c']) }, 0);
+  for (const index of [2, 3]) {
+    if (index === 3) raft.propose([new Uint8Array(1)], 0);
+    drain(raft);
+    for (const follower of [B, C]) accept(raft, follower, index);
+  }
+  drain(raft);
+  assert.deepEqual([raft.commitIndex, raft.role], [3, 'leader']);
+  accept(raft, C, 4);
+  drain(raft);
+  assert.equal(raft.role, 'follower');
+});
+
 test('a leader appends no mark during a transfer', () => {
   const raft = newLeader(ABC);
   assert.equal(raft.mark(new Uint8Array(1), 0), true);
