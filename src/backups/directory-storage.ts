@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { chown, link, mkdir, open, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
-import { dateNow } from '../system/index.ts';
+import { dateNow, machineClock } from '../system/index.ts';
 import { rename } from '../system/rename.ts';
 import { syncNames } from '../system/sync-names.ts';
 import type { BackupStorage, StoredFile } from './storage.ts';
@@ -11,6 +11,8 @@ import type { BackupStorage, StoredFile } from './storage.ts';
 const PART = /^holdfast-[\da-f-]{36}\.part$/;
 /** An unfinished file that has not grown for this long belongs to a process that was killed. */
 const ABANDONED_MS = 3_600_000;
+
+const SERIAL_MS = 500;
 
 /** Returns a handler that turns the error with this code into undefined. */
 const ignoring =
@@ -34,15 +36,28 @@ export class DirectoryStorage implements BackupStorage {
   }
 
   async #list(): Promise<StoredFile[]> {
-    const files: StoredFile[] = [];
-    for (const name of await readdir(this.address)) {
-      const found = await stat(join(this.address, name)).catch(ignoring('ENOENT'));
-      if (found?.isFile() !== true) continue;
-      if (!PART.test(name)) files.push({ name, bytes: found.size });
-      else if (this.#isWriter && dateNow() - found.mtimeMs > ABANDONED_MS)
-        await this.delete(name).catch(() => {});
+    const sinceMs = machineClock.now();
+    const files: Promise<StoredFile[]>[] = [];
+    const names = await readdir(this.address);
+    // One at a time, a volume that is away blocks only one thread. But in a busy process each call
+    // takes a long iteration, so once the volume has responded, the rest may run together.
+    let isSlow = false;
+    for (const name of names) {
+      files.push(this.#describe(name));
+      isSlow ||= machineClock.now() - sinceMs > SERIAL_MS && files.length > 1;
+      if (!isSlow) await files.at(-1);
     }
-    return files;
+    return (await Promise.all(files)).flat();
+  }
+
+  /** Resolves to the file, or to nothing if it is gone or unfinished. */
+  async #describe(name: string): Promise<StoredFile[]> {
+    const found = await stat(join(this.address, name)).catch(ignoring('ENOENT'));
+    if (found?.isFile() !== true) return [];
+    if (!PART.test(name)) return [{ name, bytes: found.size }];
+    if (this.#isWriter && dateNow() - found.mtimeMs > ABANDONED_MS)
+      await this.delete(name).catch(() => {});
+    return [];
   }
 
   async *read(name: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
@@ -100,9 +115,10 @@ export class DirectoryStorage implements BackupStorage {
       await this.#giveToOwner(part);
       signal.throwIfAborted();
       await move(part, join(this.address, name));
-    } finally {
+    } catch (error) {
       await rm(part, { force: true });
+      throw error;
     }
-    await syncNames(this.address);
+    await Promise.all([rm(part, { force: true }), syncNames(this.address)]);
   }
 }

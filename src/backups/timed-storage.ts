@@ -8,6 +8,8 @@ import type { BackupStorage } from './storage.ts';
 
 /** A call gets three times as long as the last one, or the last of its kind, within bounds. */
 const [MIN_CALL_MS, MAX_CALL_MS] = [3_000, 20_000];
+/** A call is a chain of up to 15 system calls or round trips, each in another iteration. */
+const CALL_ITERATIONS = 32;
 /** A backup's transfer is given up after this long without progress. */
 export const STALL_MS = 60_000;
 
@@ -101,12 +103,12 @@ export class TimedStorage {
     const begunAtMs = this.#environment.now();
     const limitMs = stallMs ?? Math.max(this.#callMs, this.#callMsByKind.get(kind) ?? 0);
     let cancel: (() => void) | undefined;
+    const timeOut = (): void =>
+      own.abort(new HoldfastError('timeout', `no response in ${limitMs} ms`));
     const progressed = (): void => {
       own.signal.throwIfAborted();
       cancel?.();
-      cancel = setSilenceTimer(this.#environment, limitMs, () =>
-        own.abort(new HoldfastError('timeout', `no response in ${limitMs} ms`)),
-      );
+      cancel = setSilenceTimer(this.#environment, limitMs, timeOut, CALL_ITERATIONS);
     };
     const ignoreAbort = onAbort(signal, () => own.abort(signal.reason));
     try {

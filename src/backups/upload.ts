@@ -7,6 +7,10 @@ import { yieldedName, yieldedOf } from './catalog.ts';
 import { dateOf, type BackupContext } from './context.ts';
 import { STALL_MS } from './timed-storage.ts';
 
+/** The longer an iteration of the event loop takes, the more chunks are made in each. */
+const WORK_SHARE = 0.1;
+const MAX_WORK_MS = 50;
+
 /** A state that is whole, and the index of its last entry. */
 export interface WholeState {
   readonly registry: RegistryStateMachine;
@@ -28,9 +32,15 @@ export async function upload(
   // Closing a generator that has not started would not release the snapshot.
   let next = snapshot.next();
   async function* chunks(): AsyncGenerator<Uint8Array> {
+    let worksUntilMs = -Infinity;
     for (; next.done !== true; next = snapshot.next()) {
       yield next.value;
-      await new Promise<void>((resolve) => environment.defer(resolve));
+      const pausedAtMs = environment.now();
+      if (pausedAtMs >= worksUntilMs) {
+        await new Promise<void>((resolve) => environment.defer(resolve));
+        const nowMs = environment.now();
+        worksUntilMs = nowMs + Math.min(WORK_SHARE * (nowMs - pausedAtMs), MAX_WORK_MS);
+      }
       if (registry.view.changedBytes - changedBytes <= maxGrowthBytes) continue;
       throw new HoldfastError('overrun', 'the state has changed by maxBackupGrowthBytes meanwhile');
     }

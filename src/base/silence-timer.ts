@@ -16,9 +16,14 @@ interface Timers {
 /**
  * Like `setTimer`, for the wait for a message. It waits in steps, between which the process reads
  * its sockets. An idle process thus waits for `ms`, a stall counts as one step, and a busy process
- * waits for at least `RESPONSE_ITERATIONS`.
+ * waits for at least `iterations`.
  */
-export function setSilenceTimer(timers: Timers, ms: number, expired: () => void): () => void {
+export function setSilenceTimer(
+  timers: Timers,
+  ms: number,
+  expired: () => void,
+  iterations: number = RESPONSE_ITERATIONS,
+): () => void {
   let cancel: () => void;
   const wait = (leftMs: number, steps: number): void => {
     const stepMs = Math.ceil(leftMs / steps);
@@ -30,6 +35,6 @@ export function setSilenceTimer(timers: Timers, ms: number, expired: () => void)
       else expired();
     });
   };
-  wait(ms, RESPONSE_ITERATIONS);
+  wait(ms, iterations);
   return () => cancel();
 }
