@@ -147,10 +147,13 @@ export async function connect(options: ConnectOptions | DiscoverOptions): Promis
   return await connectAndReach(connectSettings(options));
 }
 
-export async function connectAndReach(settings: ConnectSettings): Promise<HoldfastClient> {
+export async function connectAndReach(
+  settings: ConnectSettings,
+  options?: CallOptions,
+): Promise<HoldfastClient> {
   const client = new ClusterClient(settings);
   try {
-    await withCaller(client.reached());
+    await withCaller(client.reached(options));
   } catch (error) {
     await client.close();
     throw error;
@@ -378,7 +381,7 @@ class ClusterClient implements NodeBoundClient {
     void this.jobs.stop({ drain: 0 });
   }
 
-  async reached(): Promise<void> {
+  async reached(options?: CallOptions): Promise<void> {
     const { endpoints, registry } = this.#settings;
     if (endpoints.length === 0) await awaitDns(this.#firstDiscovery, registry.requestTimeoutMs);
     const lookups = this.#endpoints.shuffled.slice(0, FIRST_LOOKUPS).map(async (endpoint) => {
@@ -386,7 +389,7 @@ class ClusterClient implements NodeBoundClient {
       this.#endpoints.resolved ??= endpoint;
     });
     await awaitDns(Promise.any(lookups), registry.requestTimeoutMs);
-    await this.#call({ type: 'status' }, undefined, true);
+    await this.#call({ type: 'status' }, options, true);
   }
 
   async status(options?: CallOptions): Promise<readonly EndpointStatus[]> {

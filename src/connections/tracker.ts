@@ -251,12 +251,10 @@ export class ConnectionTracker implements ConnectionOwner {
 
   #scheduleCheck(): void {
     if (this.#timer !== undefined || !this.#hasDeadlines) return;
-    const plannedAt = machineClock.now();
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      // Cap the elapsed time, so that a stall of this process does not count against clients'
-      // deadlines.
-      this.#check(Math.min(machineClock.now() - plannedAt, 2 * this.#intervalMs));
+      // Only the planned time counts, so that a stall of this process is not held against clients.
+      this.#check(this.#intervalMs);
       this.#scheduleCheck();
     }, this.#intervalMs).unref();
   }

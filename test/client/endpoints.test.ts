@@ -162,3 +162,13 @@ test('[DIAL-8] a distant client logs in at its first attempt', async () => {
   };
   assert.equal(await servedBy(['a:1', 'b:1', 'c:1'], open, time), 'attempt 1');
 });
+
+test('[BUSY-9] a slow handshake goes on while the client tries the other nodes', async () => {
+  const time = new VirtualTime();
+  const open: OpenEndpoint = (address, events) => {
+    events.reached?.();
+    const close = time.setTimer(3_500, () => events.opened(address));
+    return { send: ({ id }) => events.response({ type: 'ok', id, payload: Buffer.of() }), close };
+  };
+  assert.match(await servedBy(['a:1', 'b:1', 'c:1'], open, time), /^[abc]:1$/);
+});

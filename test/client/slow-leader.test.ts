@@ -60,3 +60,20 @@ test('[BUSY-2] a busy process waits for iterations, and reads after its last sta
   }
   assert.equal(iterations, RESPONSE_ITERATIONS + 1);
 });
+
+test('[BUSY-6] a follower gets the whole time only from a busy process', async () => {
+  const { time, cluster, registry, link, run } = raisedHarness({ followLeader: false });
+  await run(registry.get('key'));
+  cluster.elect(link.nodeId === 'a:1' ? 'b:1' : 'a:1');
+  await time.advance(100);
+  const timeouts: number[] = [];
+  cluster.fateOf = (request) => {
+    if (request.type === 'query') timeouts.push(request.timeoutMs);
+    return { type: 'served' };
+  };
+  for (const stallMs of [0, 600]) {
+    Object.assign(time, { stallSince: () => stallMs });
+    await run(registry.get('key', { timeout: '6s' }));
+  }
+  assert.deepEqual(timeouts, [2_000, 5_400]);
+});

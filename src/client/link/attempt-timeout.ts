@@ -14,7 +14,7 @@ const LONG_COMMAND_BYTES = 64 * 1024;
  * Returns the timeout that the node gets with an attempt. Where another node might serve an
  * idempotent call, that is a third of the remaining time, but at least `MIN_ATTEMPT_MS` unless the
  * call's deadline is near.
- * @param hasAlternative false on a connection to the leader, since no other node would be quicker
+ * @param hasAlternative whether another node might be quicker: see `Connection.isWorthWaiting`
  */
 export function attemptTimeoutMs(
   call: PendingCall,

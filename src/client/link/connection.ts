@@ -1,6 +1,6 @@
 import { IdTable, setSilenceTimer } from '../../base/index.ts';
 import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
+import { isBusy, type ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RejectionCode } from './link.ts';
 import { IdleTimer } from './idle-timer.ts';
 
@@ -19,10 +19,12 @@ export interface Exchange {
 
 export interface ConnectionEvents {
   opened(connection: Connection): void;
+  /** Called when a handshake has timed out. It goes on for a while if this returns true. */
+  overdue?(connection: Connection, reason: string): boolean;
   /** Called once, before `lost` is called on the pending exchanges. */
   closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
   leader(address: string, connection: Connection): void;
-  /** Called when the node reports that it no longer leads. */
+  /** Called when a report about the leader has ended `isWorthWaiting`. */
   deposed?(connection: Connection): void;
   /** Called when the node reports the addresses of the cluster's voters. */
   members?(addresses: readonly string[], connection: Connection): void;
@@ -39,6 +41,8 @@ export interface ConnectionEvents {
 const HANDSHAKE_FACTOR = 3;
 /** TCP takes one round trip, and TLS, the hello and a login take five more. This is twice that. */
 const HANDSHAKE_TRIPS = 12;
+const OVERDUE_MS = 30_000;
+const MAX_HANDSHAKE_MS = 8_000;
 
 /**
  * The default `silenceMs` of network connections: a node that sends nothing for twice this long
@@ -143,8 +147,15 @@ export class Connection {
       const responseTimeoutMs = this.#responseTimeoutMs;
       if (this.#reachedAtMs !== undefined && totalMs < responseTimeoutMs) {
         this.#awaitOpening(responseTimeoutMs - totalMs, responseTimeoutMs);
-      } else this.#end(`no response within ${totalMs} ms${this.slowStep()}`, undefined);
+      } else this.#timeOut(`no response within ${totalMs} ms${this.slowStep()}`);
     });
+  }
+
+  #timeOut(reason: string): void {
+    const { environment, events } = this.#options;
+    const end = (): void => this.#end(reason, undefined);
+    this.#cancelConnectTimer = environment.setTimer(OVERDUE_MS, end);
+    if (this.#reachedAtMs === undefined || events.overdue?.(this, reason) !== true) end();
   }
 
   get #responseTimeoutMs(): number {
@@ -167,6 +178,16 @@ export class Connection {
   /** Whether the node last reported that it is the leader itself. */
   get isToLeader(): boolean {
     return this.leader === this.address;
+  }
+
+  /**
+   * Whether a retry on another node would come no sooner: this one leads, or it knows the leader
+   * while a busy process makes every attempt slow.
+   */
+  get isWorthWaiting(): boolean {
+    if (this.isToLeader) return true;
+    const isSlow = this.handshakeMs >= SILENCE_MS || isBusy(this.#options.environment);
+    return isSlow && this.leader !== '';
   }
 
   /** Whether the node has not responded to a ping in time. */
@@ -238,7 +259,7 @@ export class Connection {
     this.#state = 'open';
     if (this.#reachedAtMs !== undefined) {
       const tookMs = Math.round(this.#options.environment.now() - this.#reachedAtMs);
-      this.handshakeMs = Math.min(tookMs, this.#responseTimeoutMs);
+      this.handshakeMs = Math.min(tookMs, MAX_HANDSHAKE_MS);
       // A starved node needs as long for its responses.
       this.#silence.deadMs = Math.max(this.#silence.deadMs, 2 * this.handshakeMs);
     }
@@ -253,9 +274,9 @@ export class Connection {
     this.#options.events.arrival();
     this.#silence.noteActivity();
     if (response.type === 'leader') {
-      const wasToLeader = this.isToLeader;
+      const wasWorthWaiting = this.isWorthWaiting;
       this.leader = response.address;
-      if (wasToLeader && !this.isToLeader) this.#options.events.deposed?.(this);
+      if (wasWorthWaiting && !this.isWorthWaiting) this.#options.events.deposed?.(this);
       this.voters = response.members?.length ?? this.voters;
       this.level = response.level ?? this.level;
       this.revision = response.revision ?? this.revision;

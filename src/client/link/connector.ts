@@ -1,58 +1,10 @@
-import {
-  backoffMs,
-  fieldsOf,
-  unreachable,
-  type Backoff,
-  type ErrorFields,
-} from '../../base/index.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
-import type { ClusterPin } from './cluster-pin.ts';
+import { backoffMs, fieldsOf, unreachable, type ErrorFields } from '../../base/index.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import type { ConnectorOptions } from './connector-options.ts';
 import { FIRST_DIAL, nextDial, stepAfterFailure, type Dial, type DialEvent } from './dial.ts';
-import type { Endpoints } from './endpoints.ts';
 import { LeaderLookup } from './leader-lookup.ts';
-import type { OpenEndpoint, RejectionCode } from './link.ts';
+import type { RejectionCode } from './link.ts';
 import { Rounds } from './rounds.ts';
-
-export interface ConnectorOptions {
-  readonly endpoints: Endpoints;
-  readonly open: OpenEndpoint;
-  /**
-   * Ties the client to one cluster; `open` checks each node against the same pin. Absent for the
-   * clients that an embedded node creates, which never move to a restored cluster.
-   */
-  readonly pin?: ClusterPin;
-  readonly environment: ClientEnvironment;
-  /** Whether to move the main connection to the leader. False for an embedded node's registry. */
-  readonly followLeader: boolean;
-  readonly connectTimeoutMs: number;
-  readonly silenceMs: number;
-  readonly redial?: Backoff;
-  readonly events: ConnectorEvents;
-}
-export interface ConnectorEvents {
-  /** Called when `connection` has become the main connection, which carries all new calls. */
-  ready(connection: Connection): void;
-  /** Called when all endpoints were tried without success. The connector keeps trying. */
-  unreachable(): void;
-  /** Called when the main connection's node reports that it knows no leader. */
-  leaderless?(): void;
-  /** Called when a connection's node reports that it no longer leads. */
-  deposed?(connection: Connection): void;
-  arrival(): void;
-  /** Called while the transfer of a large value delays the other responses on the connection. */
-  slow(connection: Connection): void;
-  /**
-   * Called when a former main connection is unresponsive or cut off. Its pending calls should move
-   * to the current main connection.
-   */
-  superseded(connection: Connection): void;
-  /**
-   * Called when the client switches to a cluster that was restored from a backup of its previous
-   * cluster.
-   */
-  restored(clusterId: string): void;
-}
 
 /** Why an endpoint rejected the client or could not be reached. */
 interface Rejection {
@@ -378,8 +330,10 @@ export class Connector {
       if (!connection.isOpen) return;
       if (this.#isSameNode(connection)) return connection.close('it leads to the same node');
       this.#rejections.delete(connection.address);
+      if (this.#isSurplus(connection)) return this.#discard(connection);
       this.#adopt(connection);
     },
+    overdue: (connection, reason) => this.#overdue(connection, reason),
     closed: (connection, reason, code) => this.#lost(connection, { reason, code }),
     leader: (address, connection) => {
       this.level = Math.max(this.level, connection.level);
@@ -394,6 +348,31 @@ export class Connector {
     slow: (connection) => this.#options.events.slow(connection),
     silent: (connection) => this.#silent(connection),
   };
+
+  /**
+   * Goes on to the next address, but lets one handshake with each address continue. A busy node
+   * needs about five iterations of its event loop for it, so no new attempt would be quicker.
+   */
+  #overdue(connection: Connection, reason: string): boolean {
+    const isRepeated = [...this.#all].some(
+      (one) => one !== connection && !one.isOpen && one.address === connection.address,
+    );
+    if (isRepeated || this.#candidate !== connection) return false;
+    this.#candidateFailed(connection, { reason, code: undefined });
+    return true;
+  }
+
+  /** Closes a connection without counting that against its address. */
+  #discard(connection: Connection): void {
+    if (this.#candidate === connection) this.#on({ type: 'failed' });
+    connection.close('the leader was reached meanwhile');
+  }
+
+  #isSurplus(connection: Connection): boolean {
+    const main = this.#main;
+    if (this.#candidate === connection && this.#dial.phase.type === 'searching') return false;
+    return main?.isToLeader === true && !main.isSilent && main.address === this.#leader;
+  }
 
   /** Whether a search has reached the node that it wants to leave, under any address. */
   #isSameNode({ nodeId, clusterId }: Connection): boolean {

@@ -1,4 +1,5 @@
 /** Learns the leader from another node while the main connection's node is unresponsive. */
+import { backoffMs, type Backoff } from '../../base/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Endpoints } from './endpoints.ts';
@@ -25,6 +26,8 @@ const ENDPOINTS_AT_ONCE = 2;
 const KEEP_MS = 5_000;
 /** Minimum time between attempts to connect. */
 const RETRY_MS = 1_000;
+/** A busy node accepts one connection in each iteration, so abandoned handshakes would pile up. */
+const HANDSHAKE_TIMEOUTS: Backoff = { firstMs: 3_000, maxMs: 24_000 };
 
 /**
  * Learns of a new leader through a second connection. A frozen leader keeps its connections open,
@@ -35,6 +38,7 @@ export class LeaderLookup {
   readonly #options: LeaderLookupOptions;
   readonly #connections = new Set<Connection>();
   #leader = '';
+  #attempts = 0;
   #notBeforeMs = -Infinity;
   #cancelClosing: (() => void) | undefined = undefined;
 
@@ -70,9 +74,16 @@ export class LeaderLookup {
     const others = known.filter((address) => address !== silent);
     const first = Math.floor(environment.random() * others.length);
     const shuffled = [...others.slice(first), ...others.slice(0, first)];
+    const responseTimeoutMs = backoffMs(HANDSHAKE_TIMEOUTS, this.#attempts++);
     for (const address of shuffled.slice(0, ENDPOINTS_AT_ONCE)) {
       const events = this.#events;
-      const connection = new Connection({ ...this.#options, address, silenceMs: 0, events });
+      const connection = new Connection({
+        ...this.#options,
+        address,
+        responseTimeoutMs,
+        silenceMs: 0,
+        events,
+      });
       this.#connections.add(connection);
       connection.connect();
     }
@@ -80,6 +91,7 @@ export class LeaderLookup {
 
   readonly #events: ConnectionEvents = {
     opened: (connection) => {
+      this.#attempts = 0;
       for (const other of this.#connections) if (other !== connection) other.close('not needed');
     },
     closed: (connection) => void this.#connections.delete(connection),

@@ -1,6 +1,6 @@
 /** A replica's second connection, for reads from its own node while another one leads. */
 import type { Consistency } from '../../base/index.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
+import { isBusy, type ClientEnvironment } from '../time/environment.ts';
 import { Connection } from './connection.ts';
 import type { OpenEndpoint } from './link.ts';
 import { openOwn, type OwnEndpointOptions, type OwnNode } from './own-endpoint.ts';
@@ -38,6 +38,17 @@ export class OwnFollower {
     if (own?.direct?.suits(consistency, minRevision) !== true) return undefined;
     if (own.clusterId !== main.clusterId) this.disconnect();
     return own.isOpen && own.leader === main.leader ? own : undefined;
+  }
+
+  /**
+   * Returns the connection if a busy process should use it while it dials a new leader. That takes
+   * seconds, whereas its node is connected already.
+   */
+  whileDialing(clusterId: string): Connection | undefined {
+    if (!isBusy(this.#options.environment)) return undefined;
+    const own = this.#connection;
+    if (own === undefined) this.#connect();
+    return own?.isOpen && own.leader !== '' && own.clusterId === clusterId ? own : undefined;
   }
 
   uses(connection: Connection): boolean {

@@ -98,8 +98,8 @@ export class PendingCall implements Exchange, Expiring {
     const leftMs = Math.max(0, this.#sentAtMs + timeoutMs - this.#host.now());
     this.#cancelTimer?.();
     this.#cancelTimer = this.#host.setTimer(leftMs, () => {
-      if (this.#id !== id || connection.isToLeader || !this.leave(connection)) return;
-      const text = `${connection.nodeId} stopped being the leader before it responded`;
+      if (this.#id !== id || connection.isWorthWaiting || !this.leave(connection)) return;
+      const text = `${connection.nodeId} lost its leadership or its leader before it responded`;
       const error = new HoldfastError('no-leader', text, { outcome: 'unknown' });
       this.#host.rejected(connection, error);
       this.#rejected(error);

@@ -275,9 +275,15 @@ export class RetryingLink implements Link {
   #dispatch(call: PendingCall): void {
     this.#detour?.observe();
     const away = this.#detour?.connection;
-    const main = away === undefined || isLocal(call.call.request) ? this.#connector.main() : away;
+    const main = away === undefined || isLocal(call.call.request) ? this.#main() : away;
     if (main === undefined) this.#waiting.add(call);
     else (this.#followerFor(call, main) ?? main).send(call);
+  }
+
+  #main(): Connection | undefined {
+    const main = this.#connector.main();
+    if (this.#follower === undefined || main?.isToLeader === true) return main;
+    return this.#follower.whileDialing(this.clusterId) ?? main;
   }
 
   #followerFor({ call, failures }: PendingCall, main: Connection): Connection | undefined {
@@ -396,7 +402,7 @@ export class RetryingLink implements Link {
     now: () => this.#options.environment.now(),
     setTimer: (delayMs, callback) => this.#options.environment.setTimer(delayMs, callback),
     attemptTimeoutMs: (call, connection, sentAtMs) =>
-      attemptTimeoutMs(call, sentAtMs, !connection.isToLeader && this.#endpoints.hasSeveral),
+      attemptTimeoutMs(call, sentAtMs, !connection.isWorthWaiting && this.#endpoints.hasSeveral),
     again: (call, pause, pauseMs) => this.#again(call, pause, pauseMs),
     rejected: (connection, error) => {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);

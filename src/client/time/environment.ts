@@ -52,6 +52,13 @@ export function programNamed(
   return program === undefined || name === '' ? program : { ...program, name };
 }
 
+/** A process counts as busy for this long after a stall of its event loop. */
+const BUSY_MS = 1_000;
+
+export function isBusy(environment: ClientEnvironment): boolean {
+  return (environment.stallSince?.(environment.now() - BUSY_MS) ?? 0) > 0;
+}
+
 /** Returns the wall-clock time in ms since 1970. */
 export function dateOf(environment: ClientEnvironment): number {
   return environment.date?.() ?? dateNow();

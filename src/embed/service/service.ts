@@ -209,6 +209,7 @@ export class Service implements HoldfastService {
         return await backend.open({ signal, isServer: this.isServer, hosts: this.#hosts });
       } catch (error) {
         const { code, message } = error as HoldfastError;
+        if (code === 'aborted') checkNotAborted(signal);
         if (!this.isServer || backend.passing?.includes(code) !== true) throw error;
         if (environment.now() < warnAtMs) continue;
         warnAtMs = environment.now() + RETRY.warnEveryMs;
