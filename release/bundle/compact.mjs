@@ -23,14 +23,20 @@ function findTexts(node, code, found) {
 
 const escaped = (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-function compactLine(text) {
-  if (text.startsWith(MODULE_MARK) || ANNOTATION.test(text)) return text;
-  return text.endsWith('\n') ? '' : '\t'.repeat(text.length / 4);
+/** Returns a function for the lines of one chunk, in order. Only our own code stays indented. */
+function lineCompactor() {
+  let indent = '\t';
+  return (text) => {
+    if (text.startsWith(MODULE_MARK)) indent = text.endsWith('.js\n') ? '\t' : '';
+    if (text.startsWith(MODULE_MARK) || ANNOTATION.test(text)) return text;
+    return text.endsWith('\n') ? '' : indent.repeat(text.length / 4);
+  };
 }
 
 /** Drops comments, indents with tabs, and escapes all but ASCII. `tree` is the syntax of `code`. */
 export function compact(code, tree) {
   const texts = findTexts(tree, code, []).toSorted((a, b) => a.start - b.start);
+  const compactLine = lineCompactor();
   let result = '';
   let at = 0;
   for (const { start, end } of [...texts, { start: code.length, end: code.length }]) {

@@ -1,4 +1,4 @@
-import type { Caller } from './hosted-machines.ts';
+import type { Caller } from './machine-caller.ts';
 import type { LockQueue } from './store/lock-queue.ts';
 import { registryError, show } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';

@@ -2,39 +2,22 @@
  * Users' state machines, hosted inside the registry's state machine. They share its log, sessions,
  * cached results and snapshots. This file is the registry's whole interface to them.
  */
-import {
-  byteStringToUtf8,
-  HoldfastError,
-  recognizeInAllCopies,
-  WrongProgramError,
-  type StateEntry,
-} from '../base/index.ts';
+import { byteStringToUtf8, WrongProgramError, type StateEntry } from '../base/index.ts';
 import { NONE_ACTIVE } from './active-machines.ts';
 import type { HostedJobs } from './hosted-jobs.ts';
 import type { HostedState } from './hosted-state.ts';
+import type { Caller } from './machine-caller.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
 import { JOBS } from './schema/job-types.ts';
 import type { ActiveMachines } from './schema/machine-types.ts';
 import type { ScheduleRule, TimerHeader, TimerRecord } from './schema/timer-record.ts';
-import type { FencingToken, KeyView, RegistryError, TxnOp } from './schema/types.ts';
+import type { FencingToken, KeyView, TxnOp } from './schema/types.ts';
 import { MachineDigests } from './machine-digests.ts';
 import type { Steps } from './steps.ts';
 import type { MvccStore } from './store/mvcc-store.ts';
 
 /** A change that a machine makes to a key. */
 export type KeyChange = Extract<TxnOp, { readonly type: 'put' | 'delete' }>;
-
-/** The origin of a machine command. `due` is a timer's or schedule's due date, in ms since 1970. */
-export type Caller =
-  /** `user` is undefined for a client that has not logged in. */
-  | { readonly type: 'client'; readonly user: string | undefined }
-  /** The program that embeds a node, while authentication is enabled. */
-  | { readonly type: 'node' }
-  | { readonly type: 'timer'; readonly id: string; readonly due: number }
-  | { readonly type: 'schedule'; readonly name: string; readonly due: number };
-
-/** The caller of a command that the program embedding a node has proposed. */
-export const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** The context of the command that a machine executes. It is the same on every replica. */
 export interface MachineCall {
@@ -80,22 +63,6 @@ export interface MachineCall {
   takeDeadLetter(id: ByteString): TimerRecord | undefined;
   /** Turns a dead letter back into a timer. */
   restoreTimer(id: ByteString, letter: TimerRecord): void;
-}
-
-/** Thrown when the registry rejects a call from a machine. */
-export class RejectedCall extends HoldfastError {
-  readonly rejection: RegistryError;
-
-  constructor(rejection: RegistryError) {
-    super(rejection.code, rejection.message, { fields: rejection.fields });
-    this.rejection = rejection;
-  }
-}
-recognizeInAllCopies(RejectedCall, 'RejectedCall');
-
-/** Throws `RejectedCall` if there is a rejection. */
-export function throwIfRejected(rejection: RegistryError | undefined): void {
-  if (rejection !== undefined) throw new RejectedCall(rejection);
 }
 
 /** A user's state machine, as the registry sees it. */

@@ -2,16 +2,11 @@
  * The locking registry: the replicated state machine, and the schema of its commands and queries.
  */
 export * from './schema/index.ts';
-export type {
-  Caller,
-  HostedMachine,
-  MachineCall,
-  HostedObserver,
-  MachineSize,
-} from './hosted-machines.ts';
+export type { HostedMachine, MachineCall, HostedObserver, MachineSize } from './hosted-machines.ts';
+export type { Caller } from './machine-caller.ts';
 export type * from './hosted-jobs.ts';
 export type * from './hosted-state.ts';
-export { OWN_PROGRAM, RejectedCall } from './hosted-machines.ts';
+export { OWN_PROGRAM, RejectedCall } from './machine-caller.ts';
 export { SnapshotImage } from './snapshot/seed.ts';
 export type { OpenSessions } from './authorization/authorization-state.ts';
 export { authorize } from './authorization/authorize.ts';

@@ -4,7 +4,7 @@ import { authorize } from '../authorization/authorize.ts';
 import { named } from '../authorization/permissions.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import type { HostedJobs, JobsCall, QueuePermission, QueueUse } from '../hosted-jobs.ts';
-import { RejectedCall } from '../hosted-machines.ts';
+import { RejectedCall } from '../machine-caller.ts';
 import { JOBS_SHARE, MACHINES_SHARE } from '../memory-budget.ts';
 import { isOnHold } from '../recovery-hold.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';

@@ -1,6 +1,7 @@
 import { byteStringToUtf8 } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import { OWN_PROGRAM, type Caller, type MachineCall, type KeyChange } from '../hosted-machines.ts';
+import type { MachineCall, KeyChange } from '../hosted-machines.ts';
+import { OWN_PROGRAM, type Caller } from '../machine-caller.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 import type { ScheduleRule, TimerRecord } from '../schema/timer-record.ts';
 import type { FencingToken, KeyView } from '../schema/types.ts';

@@ -1,7 +1,7 @@
 /** The events that machines emit in one command. */
 import { byteStringToBytes, limitFields, supports } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import { RejectedCall } from '../hosted-machines.ts';
+import { RejectedCall } from '../machine-caller.ts';
 import { checkEntryKey, registryError } from '../limit-checks.ts';
 import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { eventOrderKey, eventsKey } from '../schema/reserved-keys.ts';

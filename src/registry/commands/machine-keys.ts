@@ -1,7 +1,8 @@
 /** The keys that machines read and change in one command. */
 import { limitFields } from '../../base/index.ts';
 import { type ExecutionContext, checkNotLocked } from '../execution-context.ts';
-import { type KeyChange, RejectedCall, throwIfRejected } from '../hosted-machines.ts';
+import type { KeyChange } from '../hosted-machines.ts';
+import { RejectedCall, throwIfRejected } from '../machine-caller.ts';
 import { checkKnownKey, registryError, show } from '../limit-checks.ts';
 import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../schema/basics.ts';
 import type { FencingToken, KeyView, RegistryError } from '../schema/types.ts';

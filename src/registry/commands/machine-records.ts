@@ -1,7 +1,7 @@
 /** Buffers one command's changes to machine timers and dead letters, until the command commits. */
 import { limitFields } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import { RejectedCall } from '../hosted-machines.ts';
+import { RejectedCall } from '../machine-caller.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { nameIn } from '../schema/reserved-keys.ts';
 import { registryError } from '../limit-checks.ts';

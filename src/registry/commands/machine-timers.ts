@@ -1,7 +1,7 @@
 /** The timers and schedules that machines set and cancel in one command. */
 import { bytesToByteString, levelFor, limitFields, supports } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import { RejectedCall, throwIfRejected } from '../hosted-machines.ts';
+import { RejectedCall, throwIfRejected } from '../machine-caller.ts';
 import { checkTtl, checkValue, registryError } from '../limit-checks.ts';
 import { bytesOfRecord, fitsInMemory, mayGrow, growthError } from './machine-growth.ts';
 import { datedTimerKey, timerId, timerKey } from '../schema/reserved-keys.ts';

@@ -11,7 +11,8 @@ import {
   utf8ToByteString,
 } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import { type HostedMachine, RejectedCall } from '../hosted-machines.ts';
+import type { HostedMachine } from '../hosted-machines.ts';
+import { RejectedCall } from '../machine-caller.ts';
 import type { HostedState } from '../hosted-state.ts';
 import { registryError, show } from '../limit-checks.ts';
 import { CommandKind, isInspection } from '../schema/machine-kinds.ts';

@@ -4,7 +4,7 @@
  */
 import { backoffMs, byteStringToUtf8, supports } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
-import type { Caller } from '../hosted-machines.ts';
+import type { Caller } from '../machine-caller.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { suffixAfterName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
 import { decodeTimer, encodeTimer, MISSED_MS, type TimerRecord } from '../schema/timer-record.ts';
