@@ -25,7 +25,7 @@ export const overloadWorkload: CreateWorkload = (first = 0) => {
     const put = (): Promise<unknown> => registry.put(key, String(value), { timeout });
     const putUnderLock = async (): Promise<void> => {
       const lock = await registry.acquire(`lock/${key}`, { timeout });
-      await put().finally(() => lock.unlock().catch(() => undefined));
+      await put().finally(() => void lock.unlock().catch(() => undefined));
     };
     return context.invoke('add', { value }, isLocked ? putUnderLock : put);
   }

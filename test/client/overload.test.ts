@@ -121,3 +121,30 @@ test('[LOAD-2] slow responses alone cause no rejection', async () => {
   }
   assert.deepEqual(kinds(await run(Promise.all(pending))), ['ok']);
 });
+
+test('[LOAD-3] a release outlasts a long batch, and follows it', async () => {
+  const { registry, cluster, run } = raisedHarness();
+  const lock = await run(registry.lock('held'));
+  cluster.fateOf = ({ type }) => {
+    if (type !== 'propose') return { type: 'served' };
+    cluster.time.setTimer(2_800, () => cluster.held.shift()!());
+    return { type: 'held' };
+  };
+  const batch = many(9_000, () => registry.put('key', '', { timeout: '1m' }));
+  await run(lock.unlock());
+  assert.equal((await run(registry.get('key')))?.version, batch.length);
+});
+
+test('[LOAD-2] slow holders at first cost no later caller its lock', async () => {
+  const { registry, time, run } = raisedHarness();
+  const call = (holdMs: number) =>
+    registry.withLock(
+      'a',
+      { wait: '10s' },
+      () => new Promise<void>((end) => time.setTimer(holdMs, end)),
+    );
+  const calls = [call(100), call(100)];
+  await time.advance(50);
+  calls.push(...many(200, (at) => call(at < 40 ? 100 : 0)));
+  assert.deepEqual(kinds(await run(Promise.all(calls.map(endOf)))), ['ok']);
+});

@@ -1,23 +1,29 @@
 /** The rule that admits a client's calls; see docs/internals/decisions/overload.md. */
 import type { CallDeadline } from '../time/call-deadline.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
+import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
 
 /** The bounds of the number of calls in flight. A window begins with the upper one. */
 export interface WindowSizes {
   readonly min: number;
   readonly max: number;
+  /** Set if the program's functions decide the rate. It counts only once a call has been late. */
+  readonly isErratic?: boolean;
 }
 
-export const REQUEST_WINDOW: WindowSizes = { min: 256, max: 4_096 };
+export const REQUEST_WINDOW: WindowSizes = { min: 32, max: 4_096 };
 /** With 1,024 locks in flight, their tickets would get too old, and each would take two trips. */
-export const SESSION_WINDOW: WindowSizes = { min: 256, max: 512 };
+export const SESSION_WINDOW: WindowSizes = { min: 32, max: 512 };
 
 /**
- * A window holds the calls that are served in this share of their timeout, up to this time. A
- * shorter time would throttle a busy process, whose every response takes seconds.
+ * A window holds the calls that are served in this share of their timeout, plus the time of a
+ * response without a queue. A smaller window would not shorten that time, but lower the rate.
  */
-const IN_FLIGHT_SHARE = 0.6;
-const MAX_IN_FLIGHT_MS = 3_000;
+const QUEUE_SHARE = 0.15;
+const MAX_IN_FLIGHT_SHARE = 0.65;
+/** A longer timeout gets no larger window, since that would delay the calls of others. */
+const USUAL_TIMEOUT_MS = 5_000;
+/** How many iterations of a busy process's event loop a response takes. */
+const RESPONSE_STALLS = 6;
 /** Each sent call that times out shrinks the window. */
 const TIMEOUT_FACTOR = 0.99;
 /** A rate is measured over at least this time, and this many calls. */
@@ -37,6 +43,14 @@ interface Rate {
   readonly isCapacity: boolean;
 }
 
+interface Period {
+  readonly sinceMs: number;
+  /** Responses come in waves, so a period lasts at least until those in flight have come. */
+  readonly calls: number;
+  served: number;
+  peak: number;
+}
+
 const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
 
 export class CallWindow {
@@ -44,7 +58,9 @@ export class CallWindow {
   readonly #environment: ClientEnvironment;
   readonly #sizes: WindowSizes;
   /** Undefined while few calls are in progress. */
-  #period: { readonly sinceMs: number; served: number; peak: number } | undefined = undefined;
+  #period: Period | undefined = undefined;
+  /** How long a response took when few calls were in flight. */
+  #unqueuedMs = 0;
   #lastRate = UNKNOWN;
   /** The better of the last two rates, since one pause predicts nothing. */
   #capacityPerMs = Infinity;
@@ -68,22 +84,28 @@ export class CallWindow {
   }
 
   /** Records the end of a sent call. `load` counts the calls that remain, in flight or waiting. */
-  ended(load: number, { deadlineMs, timeoutMs = Infinity }: CallDeadline): void {
+  ended(load: number, { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS }: CallDeadline): void {
     const { min } = this.#sizes;
     if (this.#period === undefined && load < min) return;
     if (load === 0) return this.#reset();
     const nowMs = this.#environment.now();
-    const period = (this.#period ??= { sinceMs: nowMs, served: 0, peak: 0 });
+    if (this.#period === undefined) this.#unqueuedMs = Math.max(0, nowMs - deadlineMs + timeoutMs);
+    const period = (this.#period ??= this.#newPeriod(nowMs, load));
     period.peak = Math.max(period.peak, load);
     if (nowMs >= deadlineMs) {
       this.size = Math.max(min, Math.floor(TIMEOUT_FACTOR * Math.min(this.size, load)));
       return;
     }
-    if (++period.served < PERIOD_CALLS || nowMs - period.sinceMs < PERIOD_MS) return;
+    if (
+      ++period.served < Math.max(PERIOD_CALLS, Math.min(period.calls, this.size)) ||
+      nowMs - period.sinceMs < PERIOD_MS
+    )
+      return;
     if (period.peak < min) return this.#reset();
     const perMs = period.served / (nowMs - period.sinceMs);
+    if (this.size === min) this.#unqueuedMs = min / perMs;
     this.#adjustTo({ perMs, isCapacity: period.peak >= this.size }, timeoutMs);
-    this.#period = { sinceMs: nowMs, served: 0, peak: 0 };
+    this.#period = this.#newPeriod(nowMs, load);
   }
 
   /** Whether a new call with this timeout may queue behind `load` others. */
@@ -92,7 +114,7 @@ export class CallWindow {
       const waitMs = (load - this.size) / this.#capacityPerMs;
       if (waitMs > SHEDDING_SHARE * timeoutMs) return false;
     }
-    return this.#fits(load, timeoutMs, timeoutMs);
+    return this.#sizes.isErratic === true || this.#fits(this.neededMs(load), timeoutMs, timeoutMs);
   }
 
   /** Whether a call that has waited can still finish, behind those in flight. */
@@ -101,11 +123,26 @@ export class CallWindow {
     // While all sent calls time out, no rate can be measured. So some must start with more time.
     const isBlind = this.size < this.#sizes.max && !this.isSaturated;
     const reserveMs = Math.min((isBlind ? 1 : RESERVE_SHARE) * (nowMs - sinceMs), MAX_RESERVE_MS);
-    return this.#fits(inFlight, deadlineMs - nowMs - reserveMs, deadlineMs - sinceMs);
+    const timeoutMs = deadlineMs - sinceMs;
+    const maxMs =
+      this.#sizes.isErratic === true
+        ? Math.min(RESERVE_SHARE * timeoutMs, MAX_RESERVE_MS)
+        : Infinity;
+    const neededMs = Math.min(this.neededMs(inFlight), maxMs);
+    return this.#fits(neededMs + reserveMs, deadlineMs - nowMs, timeoutMs);
   }
 
-  #fits(ahead: number, leftMs: number, timeoutMs: number): boolean {
-    if ((MARGIN * (ahead + 1)) / this.#capacityPerMs < leftMs) return true;
+  /** The time that a call needs behind so many others; 0 while the capacity is unknown. */
+  neededMs(ahead: number): number {
+    return (MARGIN * (ahead + 1)) / this.#capacityPerMs;
+  }
+
+  #newPeriod(sinceMs: number, calls: number): Period {
+    return { sinceMs, calls, served: 0, peak: 0 };
+  }
+
+  #fits(neededMs: number, leftMs: number, timeoutMs: number): boolean {
+    if (neededMs < leftMs) return true;
     this.#shedsBelowMs = Math.max(this.#shedsBelowMs, MARGIN * timeoutMs);
     return false;
   }
@@ -113,8 +150,11 @@ export class CallWindow {
   #adjustTo(rate: Rate, timeoutMs: number): void {
     const { min, max } = this.#sizes;
     const perMs = Math.max(rate.perMs, this.#lastRate.perMs);
-    const inFlightMs = Math.min(IN_FLIGHT_SHARE * timeoutMs, MAX_IN_FLIGHT_MS);
-    this.size = Math.max(min, Math.min(max, Math.floor(perMs * inFlightMs)));
+    const limitMs = Math.min(timeoutMs, USUAL_TIMEOUT_MS);
+    const busyMs = RESPONSE_STALLS * recentStallMs(this.#environment);
+    const wantedMs = Math.max(this.#unqueuedMs, busyMs) + QUEUE_SHARE * limitMs;
+    const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * limitMs);
+    this.size = Math.max(min, Math.min(max, Math.floor(rate.perMs * inFlightMs)));
     this.#capacityPerMs = rate.isCapacity && this.#lastRate.isCapacity ? perMs : Infinity;
     if (!rate.isCapacity) this.#shedsBelowMs = 0;
     this.#lastRate = rate;

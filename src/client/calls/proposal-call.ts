@@ -39,7 +39,7 @@ export interface Prepared extends SentCommand, Numbered {
 export interface Proposal<T> {
   command: RegistryCommand;
   readonly session: ActingSession;
-  readonly deadline: CallDeadline;
+  deadline: CallDeadline;
   /** Whether the command is idempotent, even without a sequence number. */
   readonly repeatable: boolean;
   readonly read: (applied: Applied) => T;
@@ -57,6 +57,7 @@ export type InDoubtHandler = (prepared: Prepared) => void;
 /** The members of `RegistryCalls` that a write uses. */
 interface ProposalHost {
   readonly environment: ClientEnvironment;
+  readonly settings: { readonly requestTimeoutMs: number };
   readonly sessions: ClientSessions;
   encode(
     command: RegistryCommand,
@@ -124,6 +125,14 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   get ordered(): Numbered | undefined {
     const prepared = this.#prepared;
     return prepared?.isOrdered === true && prepared.sequence > 0 ? prepared : undefined;
+  }
+
+  renew(): boolean {
+    const { environment, settings } = this.#calls;
+    const { timeoutMs = settings.requestTimeoutMs } = this.deadline;
+    if (timeoutMs !== settings.requestTimeoutMs) return false;
+    this.#proposal.deadline = { ...this.deadline, deadlineMs: environment.now() + timeoutMs };
+    return true;
   }
 
   supersedes({ session, sequence }: Numbered): boolean {

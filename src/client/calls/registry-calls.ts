@@ -214,7 +214,9 @@ export class RegistryCalls {
       const rejection = isEssential(command, session) ? undefined : queue.rejection(deadline);
       if (rejection !== undefined) return rejection;
       // A worker sends one command at a time, so behind the backlog it would hardly run any jobs.
-      if (WORKER_SESSIONS.has(session)) queue = this.#newQueue();
+      // Behind a long batch it must not, since all writes of its handlers would fail.
+      const mayPass = queue.backlogMs < this.settings.requestTimeoutMs;
+      if (mayPass && WORKER_SESSIONS.has(session)) queue = this.#newQueue();
     }
     const proposal = { command, session, deadline, repeatable, read, mayMove, onInDoubt };
     const call = new Promise<T>((resolve, reject) => {

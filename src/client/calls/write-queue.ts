@@ -30,6 +30,8 @@ export interface QueuedWrite {
   /** Encodes the next attempt. Returns false if the write has failed, or no number is free. */
   prepare(after: Numbered | undefined): boolean;
   send(): void;
+  /** Begins the write's time again, if it has the default timeout. Returns whether it did. */
+  renew(): boolean;
   /** Ends a write that is not in flight. */
   giveUp(error: unknown): void;
 }
@@ -47,7 +49,7 @@ export class Place {
   /** The round in which the write was last sent. */
   round = -1;
   wasHeld = false;
-  /** Since when a write that may be shed has waited for the window. */
+  /** Since when the write has waited for the window. */
   waitsSinceMs: number | undefined = undefined;
   /**
    * Earlier writes that ended with an unknown outcome, and must not take effect after this one: the
@@ -77,6 +79,7 @@ export class WriteQueue {
   readonly #window: CallWindow;
   readonly #rejections: Rejections;
   #length = 0;
+  #successes = 0;
   /** Closes the ring of places: `next` is the first one, and `previous` the last. */
   readonly #end = new Place();
   /** New writes are inserted before this place. */
@@ -107,6 +110,11 @@ export class WriteQueue {
   get isOverloaded(): boolean {
     const isFull = this.#length >= this.#window.size;
     return isFull && this.#window.isSaturated && this.#entrance === this.#end;
+  }
+
+  /** The time that a new write needs during an overload. */
+  get backlogMs(): number {
+    return this.#window.neededMs(this.#length);
   }
 
   /** Rejects a new write if it could not finish in its time. */
@@ -196,6 +204,7 @@ export class WriteQueue {
     place.stopWaiting?.();
     if (place.state === 'sent') this.#window.ended(--this.#length, place.write!.deadline);
     else this.#window.dropped(--this.#length);
+    if (hasSucceeded) this.#successes++;
     place.state = 'left';
     previous.next = next;
     next.previous = previous;
@@ -242,6 +251,7 @@ export class WriteQueue {
 
   #trySend(place: Place, write: QueuedWrite): void {
     const hasWaited = place.stopWaiting !== undefined || place.wasHeld;
+    if (place.waitsSinceMs !== undefined && write.isEssential) write.renew();
     if (hasWaited && this.#isLate(place, write.deadline)) return this.#timeOut(place);
     if (place.abandoned.length > 0 && this.#undecided(place).length > 0) {
       // A tombstone would make the registry reject the earlier writes of its session.
@@ -259,8 +269,9 @@ export class WriteQueue {
     if (write.ordered !== undefined && place.round === this.#round) this.#predecessor = place;
   }
 
-  #isLate({ waitsSinceMs }: Place, { deadlineMs }: CallDeadline): boolean {
-    if (waitsSinceMs === undefined) return this.#environment.now() >= deadlineMs;
+  #isLate({ waitsSinceMs, write }: Place, { deadlineMs }: CallDeadline): boolean {
+    if (waitsSinceMs === undefined || write!.isEssential)
+      return this.#environment.now() >= deadlineMs;
     return !this.#window.mayStart(this.#inFlight, waitsSinceMs, deadlineMs);
   }
 
@@ -318,9 +329,16 @@ export class WriteQueue {
     const { deadlineMs, signal } = write.deadline;
     const abort = (): void => write.giveUp(abortError(signal!, 'the write', SEE_OUTCOME));
     if (signal?.aborted === true) return abort();
-    const mayBeShed = this.#length > this.#window.size && !place.wasHeld && !write.isEssential;
-    if (mayBeShed) place.waitsSinceMs = this.#environment.now();
-    const timeout = new Alarm(deadlineMs, () => this.#timeOut(place));
+    const isBehindWindow = this.#length > this.#window.size && !place.wasHeld;
+    if (isBehindWindow) place.waitsSinceMs = this.#environment.now();
+    const successes = this.#successes;
+    const timeout = new Alarm(deadlineMs, () => {
+      // A release keeps its place for as long as the writes before it are being served.
+      const stays = isBehindWindow && write.isEssential && this.#successes > successes;
+      if (!stays || !write.renew()) return this.#timeOut(place);
+      place.stopWaiting!();
+      this.#limitWait(place);
+    });
     this.#deadlines.add(timeout);
     const ignoreAbort = onAbort(signal, abort);
     place.stopWaiting = () => {

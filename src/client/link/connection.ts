@@ -1,6 +1,6 @@
 import { IdTable, setSilenceTimer } from '../../base/index.ts';
 import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
-import { isBusy, type ClientEnvironment } from '../time/environment.ts';
+import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RejectionCode } from './link.ts';
 import { IdleTimer } from './idle-timer.ts';
 
@@ -186,7 +186,7 @@ export class Connection {
    */
   get isWorthWaiting(): boolean {
     if (this.isToLeader) return true;
-    const isSlow = this.handshakeMs >= SILENCE_MS || isBusy(this.#options.environment);
+    const isSlow = this.handshakeMs >= SILENCE_MS || recentStallMs(this.#options.environment) > 0;
     return isSlow && this.leader !== '';
   }
 

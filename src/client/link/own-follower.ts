@@ -1,6 +1,6 @@
 /** A replica's second connection, for reads from its own node while another one leads. */
 import type { Consistency } from '../../base/index.ts';
-import { isBusy, type ClientEnvironment } from '../time/environment.ts';
+import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
 import { Connection } from './connection.ts';
 import type { OpenEndpoint } from './link.ts';
 import { openOwn, type OwnEndpointOptions, type OwnNode } from './own-endpoint.ts';
@@ -45,7 +45,7 @@ export class OwnFollower {
    * seconds, whereas its node is connected already.
    */
   whileDialing(clusterId: string): Connection | undefined {
-    if (!isBusy(this.#options.environment)) return undefined;
+    if (recentStallMs(this.#options.environment) === 0) return undefined;
     const own = this.#connection;
     if (own === undefined) this.#connect();
     return own?.isOpen && own.leader !== '' && own.clusterId === clusterId ? own : undefined;

@@ -8,6 +8,7 @@ import {
   type Backoff,
   type Consistency,
   recoveryIn,
+  RESPONSE_ITERATIONS,
 } from '../../base/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
 import type { OwnEndpointOptions, OwnNode } from './own-endpoint.ts';
@@ -24,7 +25,7 @@ import { WriteBatcher, mayBeBatched } from './write-batcher.ts';
 import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
 import { Deadlines } from '../time/deadlines.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
+import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
 import { TRANSIENT_CODES } from './errors.ts';
 import {
   type CallOutcome,
@@ -414,7 +415,8 @@ export class RetryingLink implements Link {
       else if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
     },
     onNoResponse: (connection, forMs) => {
-      if (forMs >= MIN_NO_RESPONSE_MS) this.#countFailure(connection);
+      const busyMs = RESPONSE_ITERATIONS * recentStallMs(this.#options.environment);
+      if (forMs >= MIN_NO_RESPONSE_MS + busyMs) this.#countFailure(connection);
     },
     expired: (call) =>
       call.fail(timeoutError(call, this.#waiting.has(call) ? this.#connector : undefined)),

@@ -10,7 +10,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { textOf } from '../values/records.ts';
 import type { LockRequest } from './lock-values.ts';
 
-const QUEUED_CALLERS = { min: 128, max: 128 };
+const QUEUED_CALLERS = { min: 128, max: 128, isErratic: true };
 
 export class BusyLocks {
   readonly #environment: ClientEnvironment;

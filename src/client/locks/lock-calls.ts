@@ -233,14 +233,15 @@ export class LockCalls {
     label = `lock ${textOf(name)}`,
   ): Promise<Hold> {
     const origin = this.#warnings.origin();
+    const deadline = deadlineOf(this.#calls, request);
     const timeoutMs = this.#openings.tryEnter()
       ? request.timeoutMs
-      : await this.#awaitOpening(request);
+      : await this.#awaitOpening(deadline);
     let opened: OpenedWithLock;
     try {
       opened = await this.#openWithLock(name, request, label, timeoutMs);
     } finally {
-      this.#openings.leave();
+      this.#openings.leave(deadline);
     }
     const { session, first } = opened;
     try {
@@ -254,8 +255,7 @@ export class LockCalls {
   }
 
   /** Resolves to the time that the call has left. */
-  async #awaitOpening(request: LockRequest): Promise<number> {
-    const deadline = deadlineOf(this.#calls, request);
+  async #awaitOpening(deadline: CallDeadline): Promise<number> {
     await this.#openings.wait(deadline);
     return Math.max(1, Math.ceil(deadline.deadlineMs - this.#calls.environment.now()));
   }

@@ -36,7 +36,7 @@ export function deadlineOf(
   signal: StopSignal | undefined = request.options.signal,
 ): CallDeadline {
   const timeoutMs = request.timeoutMs ?? calls.settings.requestTimeoutMs;
-  return { deadlineMs: calls.environment.now() + timeoutMs, signal };
+  return { deadlineMs: calls.environment.now() + timeoutMs, timeoutMs, signal };
 }
 
 /** One call, until it holds the lock or has left the queue. */

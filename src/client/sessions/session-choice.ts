@@ -170,7 +170,7 @@ export class SessionChoice implements ClientSessions {
     try {
       return await this.#open(request, options.keepAlive !== false, deadline);
     } finally {
-      this.#openings.leave();
+      this.#openings.leave(deadline);
     }
   }
 

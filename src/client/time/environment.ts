@@ -55,8 +55,9 @@ export function programNamed(
 /** A process counts as busy for this long after a stall of its event loop. */
 const BUSY_MS = 1_000;
 
-export function isBusy(environment: ClientEnvironment): boolean {
-  return (environment.stallSince?.(environment.now() - BUSY_MS) ?? 0) > 0;
+/** The length of that stall; 0 unless the process is busy. */
+export function recentStallMs(environment: ClientEnvironment): number {
+  return environment.stallSince?.(environment.now() - BUSY_MS) ?? 0;
 }
 
 /** Returns the wall-clock time in ms since 1970. */

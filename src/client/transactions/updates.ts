@@ -24,13 +24,15 @@ export type Change = (record: Found) => Next | Promise<Next>;
 const KEEP_TTL: KeyTtl = { ttlMs: 0, keepTtl: true };
 /** For conflicts with writers that take no turns, such as `put`. */
 const BACKOFF: Backoff = { firstMs: 2, maxMs: 125 };
-const ONE_AT_A_TIME = { min: 1, max: 1 };
+const SWAP_SHARE = 0.3;
+const ONE_AT_A_TIME = { min: 1, max: 1, isErratic: true };
 /** A swap does not send a longer value back, since both values must fit into one command. */
 const MAX_COMPARED_BYTES = 64 * KIB;
 
 /** What an update can wait for at its deadline. Reads and swaps have their own errors. */
 const DELAYS = {
   queue: "the key is overloaded with this client's earlier updates",
+  read: 'its read was slow, so the cluster is overloaded or was unavailable',
   change: 'its function had not returned. That function must not wait for an update of its key',
   backoff: 'other writers kept changing the key',
 } as const;
@@ -121,7 +123,7 @@ export class Updates {
         const leftMs = update.deadlineMs - environment.now();
         await end.race(this.#turns.take(name, leftMs, () => end.error === undefined));
       }
-      const before = await getKey(this.#calls, update.key, this.#callOptions(update));
+      const before = await this.#read(update);
       const result = await this.#attempt(update, before);
       if (result !== 'conflict') return result;
       this.#turns.noteContention(name);
@@ -129,6 +131,17 @@ export class Updates {
       const delayMs = jitteredBackoffMs(BACKOFF, failures - 1, environment.random());
       await pause(delayMs, environment, end.signal);
     }
+  }
+
+  /** Throws after a slow read that leaves too little time, since the swap would be as slow. */
+  async #read(update: Update): Promise<Found> {
+    const { environment } = this.#calls;
+    const sinceMs = environment.now();
+    const record = await getKey(this.#calls, update.key, this.#callOptions(update));
+    const leftShare = (update.deadlineMs - environment.now()) / (update.deadlineMs - sinceMs);
+    if (leftShare < SWAP_SHARE)
+      throw timedOut(update.name, update.waitsFor === 'queue' ? 'read' : 'backoff');
+    return record;
   }
 
   async #attempt(update: Update, before: Found): Promise<Found | 'conflict'> {
