@@ -15,8 +15,9 @@ export class RunningState implements OwnState {
 
   suits(consistency: Consistency): boolean {
     const { raft, health, writer, context } = this.#engine;
-    if (raft.leader === undefined || raft.isBehind || health.unhealthy !== undefined) return false;
+    if (raft.isBehind || health.unhealthy !== undefined) return false;
     if (consistency === 'local') return true;
+    if (raft.leader === undefined) return false;
     // The read would wait for this node's disk, which may be the slowest of the cluster.
     if (!writer.idle) return false;
     return consistency === 'linearizable' && raft.membership.voters.includes(context.runtime.id);

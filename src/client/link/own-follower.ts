@@ -8,7 +8,7 @@ import { openOwn, type OwnEndpointOptions, type OwnNode } from './own-endpoint.t
 /** After a failure, or without a node, reads go to the leader for this long. */
 const PAUSE_MS = 2_000;
 
-interface OwnFollowerOptions extends Pick<OwnEndpointOptions, 'program'> {
+interface OwnFollowerOptions extends Pick<OwnEndpointOptions, 'program' | 'pin'> {
   readonly own: OwnNode;
   readonly environment: ClientEnvironment;
   readonly connectTimeoutMs: number;
@@ -28,16 +28,17 @@ export class OwnFollower {
 
   /** Returns the connection if it should take this read from `main`. The first call opens it. */
   insteadOf(
-    main: Connection,
+    main: Connection | undefined,
     consistency: Consistency,
     minRevision: number,
   ): Connection | undefined {
-    if (main.direct !== undefined) return undefined;
+    if (main?.direct !== undefined) return undefined;
     const own = this.#connection;
     if (own === undefined) this.#connect();
     if (own?.direct?.suits(consistency, minRevision) !== true) return undefined;
-    if (own.clusterId !== main.clusterId) this.disconnect();
-    return own.isOpen && own.leader === main.leader ? own : undefined;
+    const cluster = main ?? this.#options.pin ?? own;
+    if (own.clusterId !== cluster.clusterId) this.disconnect();
+    return own.isOpen && (consistency === 'local' || own.leader === main?.leader) ? own : undefined;
   }
 
   /**

@@ -197,9 +197,10 @@ export class RetryingLink implements Link {
   direct(consistency: Consistency, minRevision: number): DirectReads | undefined {
     const main = this.#connector.current;
     // The node would decline, but asking it adds a tenth to the calls of a get on a leader.
-    if (main === undefined || (consistency !== 'local' && main.voters > 1)) return undefined;
+    if (consistency !== 'local' && (main === undefined || main.voters > 1)) return undefined;
     if (this.#closed || areCallsObserved()) return undefined;
-    const direct = main.direct ?? this.#follower?.insteadOf(main, consistency, minRevision)?.direct;
+    const direct =
+      main?.direct ?? this.#follower?.insteadOf(main, consistency, minRevision)?.direct;
     if (direct !== undefined) this.#check();
     return direct;
   }
