@@ -28,7 +28,7 @@ import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
 import { ownHold } from './own-hold.ts';
 import { Attempt, deadlineOf, lockCommand } from './requests.ts';
-import { type Origin, TRACKS_CALLS, Warnings } from './warnings.ts';
+import { type LockMistakes, type Origin, TRACKS_CALLS, Warnings } from './warnings.ts';
 
 /** How long a call waits for the cluster after its function has ended, or after it has failed. */
 const RELEASE_MS = 500;
@@ -70,7 +70,12 @@ export class LockCalls {
     const key = encodeKey(name, 'name');
     const hold = await this.#holdIn(key, 'lock', lockRequest(options), this.#warnings.origin());
     hold.caller.handle = hold;
+    this.#warnings.locked(hold, options);
     return hold;
+  }
+
+  mistakes(): LockMistakes {
+    return this.#warnings.mistakes(this.leaderships);
   }
 
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {

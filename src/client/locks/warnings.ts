@@ -1,8 +1,9 @@
 /** Knows which functions of `withLock` a call is nested in, and warns of probable mistakes. */
 import { AsyncLocalStorage } from 'node:async_hooks';
+import type { LockOptions } from '../api/locks.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
-import { isRunning } from './entry.ts';
+import { isRunning, type Kind, type User } from './entry.ts';
 import type { Hold } from './hold.ts';
 import type { LockRequest } from './lock-values.ts';
 import type { Caller, EntryDriver, Locks } from './locks.ts';
@@ -11,6 +12,7 @@ import { LongWaits } from './long-waits.ts';
 const REMEDY = 'to take a lock again while you hold it, pass { session: lock.session }';
 /** Without a context, up to so many functions under one lock count as nested. */
 const MAX_DEPTH = 3;
+const ENDED_BY_UNLOCK: ReadonlySet<Kind> = new Set(['lock', 'acquire', 'put']);
 
 /**
  * Before Node.js 24 this class enables hooks that slow every promise of the process. Without it,
@@ -31,10 +33,19 @@ export interface Origin {
   readonly begun: number;
 }
 
+/** What the fault kit reports about a client whose work has ended. */
+export interface LockMistakes {
+  /** The warning about callers that have shared a hold. */
+  readonly overlap: string | undefined;
+  /** The name of a lock that is still held, and for which `unlock` was never called. */
+  readonly unreleased: string | undefined;
+}
+
 export class Warnings {
   readonly #locks: Locks;
   readonly #longWaits: LongWaits;
-  readonly #given = new Set<string>();
+  /** The text of each warning that was given, by its subject. */
+  readonly #given = new Map<string, string>();
   #begun = 0;
   #onStack: readonly Hold[] = [];
 
@@ -76,6 +87,33 @@ export class Warnings {
     hold.caller.functionNumber = ++this.#begun;
   }
 
+  /**
+   * Warns if `lock` has returned a lock that an earlier call still holds. A caller that locks again
+   * looks the same, unless it names the session.
+   */
+  locked(hold: Hold, { session }: LockOptions): void {
+    if (session !== undefined || hold.mode === 'shared' || this.#given.has('sharedHold')) return;
+    const isShared = hold.entry.state.users.some(
+      ({ caller, kind, stage }) => caller !== hold.caller && kind === 'lock' && stage === 'holding',
+    );
+    if (!isShared) return;
+    const text = `several calls of one client hold lock '${hold.name}' at once`;
+    const rule = '`lock` excludes only other clients. To exclude all callers, use `withLock`';
+    this.#warnOnce('sharedHold', `${text}: ${rule} or \`acquire\`; ${REMEDY}`);
+  }
+
+  /** @param leaderships holds that may last as long as their program */
+  mistakes(leaderships: ReadonlySet<{ readonly token: number }>): LockMistakes {
+    const leading = new Set(Array.from(leaderships, ({ token }) => token));
+    const needsUnlock = ({ kind, stage, token }: User): boolean =>
+      stage === 'holding' && ENDED_BY_UNLOCK.has(kind) && !leading.has(token);
+    const entry = this.#locks.all().find(({ state }) => state.users.some(needsUnlock));
+    return {
+      overlap: this.#given.get('sharedHold') ?? this.#given.get('overlap'),
+      unreleased: entry && textOf(entry.name),
+    };
+  }
+
   /** Called when a call has to wait for its lock. Returns a hint for its `lock-timeout`. */
   queued(name: EntryDriver['name'], request: LockRequest, { outer }: Origin, end: WaitEnd): string {
     const { environment } = this.#locks.calls;
@@ -97,7 +135,8 @@ export class Warnings {
   }
 
   #warnOnce(subject: string, text: string): void {
-    if (!this.#given.has(subject)) this.#locks.calls.environment.warn?.(text);
-    this.#given.add(subject);
+    if (this.#given.has(subject)) return;
+    this.#given.set(subject, text);
+    this.#locks.calls.environment.warn?.(text);
   }
 }
