@@ -54,12 +54,13 @@ import { hostOf } from './jobs/host.ts';
 import { ClientJobs } from './jobs/jobs.ts';
 import { allRecords, countKeys, getKey, listKeys } from './keys/key-reads.ts';
 import { changeKey, putKey } from './keys/key-writes.ts';
-import type { Link } from './link/link.ts';
+import { type Link, statusIn } from './link/link.ts';
 import type { MemberCalls } from './link/member-calls.ts';
 import { RegistryElection } from './elections/election.ts';
 import { LockCalls } from './locks/lock-calls.ts';
 import type { LockBody } from './locks/lock-list.ts';
 import { listLocks, lockQueue } from './locks/lock-reads.ts';
+import type { LockMistakes } from './locks/warnings.ts';
 import { dropMachine } from './machines/drop-machine.ts';
 import { machineCalls } from './machines/raw-machine.ts';
 import { resetDate } from './machines/reset-date.ts';
@@ -324,6 +325,17 @@ export class RegistryClient implements Registry {
 
   revision(options: ReadOptions = {}): Promise<number> {
     return this.#calls.revision(options);
+  }
+
+  lockMistakes(): LockMistakes {
+    return this.#lockCalls.mistakes();
+  }
+
+  /** Resolves to the bytes that the state may take; undefined if no node reports a limit. */
+  async stateLimit(): Promise<number | undefined> {
+    const { link, settings } = this.#calls;
+    const call = { repeatable: true, timeoutMs: settings.requestTimeoutMs };
+    return statusIn(await link.call({ ...call, request: { type: 'status' } })).state?.limitBytes;
   }
 
   get functions(): RunningFunctions {

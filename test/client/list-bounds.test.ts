@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecs, type ListOptions } from '../../src/client/index.ts';
-import { harness } from './support/harness.ts';
+import { harness, raisedHarness } from './support/harness.ts';
 
 async function keysOf(records: AsyncIterable<{ readonly key: string }>): Promise<string> {
   let keys = '';
@@ -53,4 +53,30 @@ test('[API-990] `records` pages backwards, also typed and at a past revision', a
   const records = registry.records({ after: 'a', end });
   end.fill('z');
   assert.equal(await time.until(keysOf(records)), 'bde');
+});
+
+test('[API-1020] `start` is the lower bound in both directions', async () => {
+  const { time, registry } = harness();
+  for (const key of ['a', 'b', 'b1', 'b2', 'c']) await time.until(registry.put(key, ''));
+  const keys = (options: ListOptions) => time.until(keysOf(registry.records(options)));
+  assert.equal(await keys({ start: 'b', end: 'c', descending: true }), 'b2b1b');
+  assert.equal(await keys({ start: 'b', after: 'b2', descending: true }), 'b1b');
+  assert.equal(await keys({ start: 'b1', after: 'a' }), 'b1b2c');
+  assert.equal(await keys({ start: 'b1', after: 'b1' }), 'b2c');
+  assert.equal(await keys({ start: 'a', prefix: 'b' }), 'bb1b2');
+  assert.equal(await keys({ start: 'c', end: 'b' }), '');
+  assert.equal(await time.until(registry.count({ start: 'b1', prefix: 'b' })), 2);
+  const start = Buffer.from('c');
+  const records = registry.records({ start });
+  start.fill('a');
+  assert.equal(await time.until(keysOf(records)), 'c');
+});
+
+test('[API-1021] a page of keys or locks reports the revision that it read', async () => {
+  const { run, registry } = raisedHarness();
+  const { modRevision: revision } = await run(registry.put('a', '', { lock: true }));
+  await run(registry.put('b', ''));
+  assert.equal((await run(registry.list({ revision }))).revision, revision);
+  assert.equal((await run(registry.locks({ revision }))).revision, revision);
+  assert.equal((await run(registry.list())).revision, revision + 1);
 });

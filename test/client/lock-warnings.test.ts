@@ -103,3 +103,29 @@ test('[LOCK-123] long waits for many locks give few lines, which count the other
   assert.equal(warnings.length, 10);
   assert.match(warnings.join(), /5 more like it suppressed/);
 });
+
+test('[LOCK-340] callers of `lock` that overlap cause one warning, with the remedy', async () => {
+  for (const apartMs of [0, 30]) {
+    const { time, registry, warnings, work } = warned();
+    const call = async (): Promise<void> => {
+      await registry.lock('k');
+      await work(100);
+      await registry.unlock('k');
+    };
+    await time.until(call().then(call));
+    assert.equal(warnings.length, 0);
+    await time.until(Promise.all([0, 1, 2].map((at) => work(at * apartMs).then(call))));
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]!, /hold lock 'k' at once.*`withLock`/);
+  }
+});
+
+test('[LOCK-340] readers cause none, nor does a caller that names its session', async () => {
+  const { time, registry, warnings } = warned();
+  await time.until(Promise.all([1, 2].map(() => registry.lock('read', { mode: 'shared' }))));
+  const { session } = await time.until(registry.lock('k'));
+  await time.until(registry.lock('k', { session }));
+  await time.until(registry.unlock('k').then(() => registry.unlock('k')));
+  assert.deepEqual(await time.until(registry.lockQueue('k')), []);
+  assert.deepEqual(warnings, []);
+});

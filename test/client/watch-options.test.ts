@@ -203,3 +203,14 @@ test('[API-94] without a prefix, reads and watches begin after the reserved keys
   assert.equal(watchSubject({ end: 'z' }).start, first);
   assert.equal(listQuery({ after: 'k' }).start, 'k\0');
 });
+
+test('[WATCH-82] a watch from a future revision does not delay a later one', async () => {
+  const { time, registry } = harness();
+  await time.until(registry.watch({ key: 'a', from: 200 }).started);
+  const watch = registry.watch({ key: 'b' });
+  const { revision } = await time.until(watch.started);
+  const { modRevision } = await time.until(registry.put('b', ''));
+  assert.ok(revision < modRevision);
+  const { value: event } = await time.until(watch[Symbol.asyncIterator]().next());
+  assert.equal(event?.revision, modRevision);
+});

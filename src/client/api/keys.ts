@@ -13,7 +13,8 @@ export interface ReadOptions extends CallOptions {
    * - `lease`: the same, but the leader does not contact the other nodes while its lease is valid.
    *   This relies on the nodes' clocks running at about the same rate.
    * - `local`: the serving node reads its own state. This requires no quorum, and the result may be
-   *   stale.
+   *   stale. `get`, `list` and `count` still see this client's awaited writes: if the node lacks
+   *   them, they ask the leader. Only if that times out do they return the older state, and warn.
    */
   readonly consistency?: Consistency;
 }
@@ -66,6 +67,8 @@ export interface GetOptions extends ReadOptions {
 export interface CountOptions extends GetOptions {
   /** Only keys that begin with this prefix; all keys by default. */
   readonly prefix?: Key;
+  /** Only this key and those above it. It is the lower bound also with `descending`. */
+  readonly start?: Key;
   /** Only keys below this one, which is excluded. It is the upper bound also with `descending`. */
   readonly end?: Key;
   /** Only keys last changed at this revision or later. */
@@ -93,7 +96,7 @@ export interface ListOptions extends CountOptions {
    * Start after this key, or with `descending` below it: pass the last key of the previous page.
    * Works only when sorting by key.
    */
-  readonly after?: Key;
+  readonly after?: Key | undefined;
   /**
    * The field to sort by, `key` by default. Ties are in key order. `limit` is applied after
    * sorting.

@@ -67,11 +67,12 @@ export interface LocksOptions extends GetOptions {
   /** Maximum number of locks in the page; 0 returns none. */
   readonly limit?: number;
   /** Start after this name: pass the last name of the previous page. */
-  readonly after?: Key;
+  readonly after?: Key | undefined;
 }
 /** A page of held locks, as `locks` returns it. */
 export interface LocksPage {
   readonly locks: readonly LockDetails[];
+  /** The revision at which the locks were read. */
   readonly revision: number;
   readonly more: boolean;
 }

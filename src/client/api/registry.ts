@@ -205,7 +205,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   /**
    * Acquires a lock between processes: the client holds it, whereas `withLock` also excludes
    * callers within a process. A client that locks again gets the same lock at once, and the last
-   * `unlock` releases it. With `session`, that session holds the lock instead.
+   * `unlock` releases it. With `session`, that session holds the lock instead. Without it, a
+   * client warns once if two calls hold a lock at the same time, as concurrent requests would.
    *
    * Waits in the lock's queue unless `try` is set. Rejects with `locked` (with `try`),
    * `lock-timeout` (with `wait`), or `session-expired`. `Session.lock` has the details.

@@ -108,7 +108,9 @@ interface Page {
  */
 export async function readPage(query: RangeQuery, ask: Ask): Promise<Page> {
   let result = resultOf(await ask(query), 'range');
-  const { revision, time } = result;
+  const { time } = result;
+  // A response has the node's latest revision, also if an earlier one was read.
+  const revision = query.revision === 0 ? result.revision : query.revision;
   const views = [...result.views];
   while (result.next !== undefined && views.length < Math.max(query.limit, 1)) {
     const limit = query.limit === 0 ? 0 : query.limit - views.length;
@@ -159,9 +161,7 @@ export async function* recordPages(
     const page = await readPage({ ...fixed, start: from, revision }, (query) =>
       calls.query(query, consistency, calls.deadline(options)),
     );
-    // Keep the first page's revision. Later responses report the latest revision, not the one that
-    // was read.
-    if (revision === 0) ({ revision } = page);
+    ({ revision } = page);
     const records = page.views.map(({ record }) => record).filter((one) => one !== undefined);
     yield { records, revision };
     const last = records.at(-1);

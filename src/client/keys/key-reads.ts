@@ -20,6 +20,7 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, viewToReadRecord } from '../values/records.ts';
+import { readLocally } from './local-reads.ts';
 
 export function getKey(
   calls: RegistryCalls,
@@ -47,6 +48,9 @@ function getLatest(
 ): Promise<RegistryRecord | undefined> {
   const { seenRevision } = calls;
   const result = calls.direct(consistency, seenRevision, deadline.signal)?.get(key, consistency);
+  if (consistency === 'local' && (result === undefined || result.revision < seenRevision)) {
+    return readLocally(calls, { type: 'get', key }, deadline).then(foundRecord);
+  }
   if (result === undefined) {
     return calls.queryFor({ type: 'get', key }, consistency, deadline, foundRecord, seenRevision);
   }
@@ -61,6 +65,7 @@ function readRange(
   consistency: Consistency,
   deadline: CallDeadline,
 ): Promise<QueryResult> {
+  if (consistency === 'local') return readLocally(calls, query, deadline);
   const minRevision = Math.max(calls.seenRevision, query.revision);
   const direct = calls.direct(consistency, minRevision, deadline.signal);
   const payload = direct?.query(encodeQuery(query), consistency);
@@ -108,10 +113,7 @@ export async function* allRecords(
   }
   let left = options.limit ?? Infinity;
   let page = await list(options);
-  // Keep the first page's revision. Later responses report the latest revision, not the one that
-  // was read.
-  const asked = options.revision ?? 0;
-  const revision = asked === 0 ? page.revision : asked;
+  const { revision } = page;
   while (left > 0) {
     for (const record of page.records) {
       if (left-- <= 0) return;

@@ -110,10 +110,10 @@ async function locksAt(
   let { start } = range;
   for (;;) {
     const result = resultOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
-    const { locks, revision, time, next } = result;
+    const { locks, time, next } = result;
     // Keep reading after an empty page: a node may scan many names without finding a held lock.
     if (locks.length > 0 || next === undefined) {
-      return { locks, revision, time, more: next !== undefined };
+      return { locks, revision: range.revision, time, more: next !== undefined };
     }
     start = next;
   }

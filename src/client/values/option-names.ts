@@ -52,6 +52,7 @@ const get: Names<GetOptions> = { ...read, revision: true };
 const count: Names<CountOptions> = {
   ...get,
   prefix: true,
+  start: true,
   end: true,
   minModRevision: true,
   maxModRevision: true,

@@ -63,7 +63,7 @@ export function encodePrefix(prefix: Key | undefined): ByteString {
 /** Copies byte bounds for calls that read lazily, so that the caller may reuse its buffers. */
 export function withOwnBounds<Options extends PageBounds>(options: Options): Options {
   let own = options;
-  for (const name of ['prefix', 'after', 'end'] as const) {
+  for (const name of ['prefix', 'start', 'after', 'end'] as const) {
     const bound = options[name];
     if (isBytes(bound)) own = { ...own, [name]: new Uint8Array(bound) };
   }
@@ -73,6 +73,7 @@ export function withOwnBounds<Options extends PageBounds>(options: Options): Opt
 /** The options that choose the keys of a page; see `ListOptions`. */
 interface PageBounds {
   readonly prefix?: Key | undefined;
+  readonly start?: Key | undefined;
   readonly after?: Key | undefined;
   readonly end?: Key | undefined;
   readonly descending?: boolean | undefined;
@@ -94,9 +95,13 @@ export function prefixRange(prefix: Key | undefined): KeyBounds {
     : { start, end: prefixEnd(start) };
 }
 
-/** Returns the range of keys with a prefix that lie below `end`, and follow `after`. */
+/** Returns the range of keys with a prefix that lie from `start` to below `end`, after `after`. */
 export function pageRange(options: PageBounds): KeyBounds {
   let { start, end } = prefixRange(options.prefix);
+  if (options.start !== undefined) {
+    const first = encodeKey(options.start, 'start');
+    if (first > start) start = first;
+  }
   if (options.end !== undefined) end = lowerEnd(end, encodeKey(options.end, 'end'));
   if (options.after !== undefined) {
     const after = encodeKey(options.after, 'after');

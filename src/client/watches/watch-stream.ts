@@ -222,8 +222,11 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   }
 
   #started(revision: number): void {
-    this.#options.calls.noteSeen(revision);
-    if (this.#next === 0) this.#next = Math.max(revision, this.#options.seenRevision) + 1;
+    // With `from`, the node only echoes the revision before it, which may be still to come.
+    if (this.#next === 0) {
+      this.#options.calls.noteSeen(revision);
+      this.#next = Math.max(revision, this.#options.seenRevision) + 1;
+    }
     this.#resolveStarted({ revision: this.#next - 1 });
     this.#clusterId = this.#options.calls.link.clusterId ?? '';
     this.#keepsUp ??= true;

@@ -1,0 +1,120 @@
+/**
+ * Reads keys with the consistency `local`. Such a read should be no older than anything that its
+ * client has seen, although the serving node may lag, as after a failover.
+ */
+import { HoldfastError } from '../../base/index.ts';
+import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { resultOf, type QueryResult } from '../calls/results.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+
+/** While a request is pending, the node in this process is asked again at this interval. */
+const OWN_NODE_EVERY_MS = 50;
+/** The errors that do not indicate an outage. */
+const CLIENT_ERRORS: ReadonlySet<string> = new Set(['aborted', 'closed', 'stopped', 'overloaded']);
+
+type KeyQuery = Extract<RegistryQuery, { type: 'get' | 'range' }>;
+
+/** A revision that a client has seen, and that its node lacks. */
+interface Lag {
+  readonly revision: number;
+  /** From this time on, reads no longer wait for a leader. */
+  readonly untilMs: number;
+  hasWarned: boolean;
+}
+
+const lags = new WeakMap<RegistryCalls, Lag>();
+
+export async function readLocally(
+  calls: RegistryCalls,
+  query: KeyQuery,
+  deadline: CallDeadline,
+): Promise<QueryResult> {
+  const { seenRevision } = calls;
+  const asked = query.type === 'range' ? query.revision : 0;
+  let result: QueryResult;
+  try {
+    result = await firstResult(calls, query, deadline, Math.max(seenRevision, asked));
+  } catch (error) {
+    // A node that lags rejects the revision of an earlier page as still to come.
+    const isRejected = error instanceof HoldfastError && error.code === 'invalid-argument';
+    if (!isRejected || asked === 0 || asked > seenRevision) throw error;
+    return await calls.query(query, 'linearizable', deadline);
+  }
+  if (asked > 0 || revisionOf(result) >= seenRevision) return result;
+  return (await readThroughLeader(calls, query, deadline, seenRevision)) ?? result;
+}
+
+function revisionOf(result: QueryResult): number {
+  if (result.type === 'get' || result.type === 'count') return result.revision;
+  return resultOf(result, 'range').revision;
+}
+
+/** The request may go to a leader that falls silent, while the own node becomes able to serve. */
+async function firstResult(
+  calls: RegistryCalls,
+  query: KeyQuery,
+  deadline: CallDeadline,
+  minRevision: number,
+): Promise<QueryResult> {
+  const readDirectly = (): Uint8Array | undefined =>
+    calls.direct('local', minRevision, deadline.signal)?.query(encodeQuery(query), 'local');
+  let cancel: (() => void) | undefined;
+  const poll = (resolve: (payload: Uint8Array) => void): void => {
+    cancel = calls.environment.setTimer(OWN_NODE_EVERY_MS, () => {
+      const payload = readDirectly();
+      if (payload === undefined) poll(resolve);
+      else resolve(payload);
+    });
+  };
+  const atOnce = readDirectly();
+  if (atOnce !== undefined) return calls.read(atOnce);
+  try {
+    return await Promise.race([
+      calls.queryFor(query, 'local', deadline, (result) => result, minRevision),
+      new Promise(poll).then((payload) => calls.read(payload)),
+    ]);
+  } finally {
+    cancel?.();
+  }
+}
+
+/**
+ * Resolves to undefined in an outage, in which `local` reads must go on. All reads share one
+ * timeout for each revision, so a long outage delays only the first ones.
+ */
+async function readThroughLeader(
+  calls: RegistryCalls,
+  query: KeyQuery,
+  deadline: CallDeadline,
+  revision: number,
+): Promise<QueryResult | undefined> {
+  const { environment } = calls;
+  const lag = lagAt(calls, revision);
+  const deadlineMs = Math.min(deadline.deadlineMs, lag.untilMs);
+  if (environment.now() < deadlineMs) {
+    try {
+      const result = await calls.query(query, 'linearizable', { ...deadline, deadlineMs });
+      lags.delete(calls);
+      return result;
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || CLIENT_ERRORS.has(error.code)) throw error;
+    }
+  }
+  if (!lag.hasWarned) {
+    const cause = `their node lacks revision ${revision}, and no leader has responded in time`;
+    const text = `local reads may miss this client's latest writes: ${cause}`;
+    environment.warn?.(`${text}. See \`holdfast status\``);
+  }
+  lag.hasWarned = true;
+  return undefined;
+}
+
+function lagAt(calls: RegistryCalls, revision: number): Lag {
+  const known = lags.get(calls);
+  if (known !== undefined && known.revision >= revision) return known;
+  const untilMs = calls.environment.now() + calls.settings.requestTimeoutMs;
+  const lag = { revision, untilMs, hasWarned: false };
+  lags.set(calls, lag);
+  return lag;
+}
