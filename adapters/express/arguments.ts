@@ -9,7 +9,7 @@ interface StoreOptions {
 }
 
 /** So many counters take about 4 MB of the state, and sessions at most 16 MB. */
-const DEFAULT_MAX_KEYS = 10_000;
+export const DEFAULT_MAX_KEYS = 10_000;
 const OPTIONS = optionNames<StoreOptions>({ prefix: true, maxKeys: true });
 
 export function checkArgument(isValid: boolean, rule: string): void {

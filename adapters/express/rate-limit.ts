@@ -1,5 +1,5 @@
 /** A store for express-rate-limit, whose counters all processes share. */
-import { Turns } from '../../src/base/index.ts';
+import { messageOf, Turns } from '../../src/base/index.ts';
 import {
   compare,
   HoldfastError,
@@ -9,6 +9,7 @@ import {
 } from '../../src/client/index.ts';
 import { warnOnce } from '../../src/system/index.ts';
 import { checkArgument, keyPart, storeSettings } from './arguments.ts';
+import { handled } from './handled.ts';
 import { KeyCount } from './key-count.ts';
 import { LocalCounters } from './local-counters.ts';
 
@@ -33,6 +34,7 @@ export interface RateLimitStore {
   init(options: { readonly windowMs: number }): void;
   get(id: string): Promise<{ totalHits: number; resetTime: Date } | undefined>;
   increment(id: string): Promise<{ totalHits: number; resetTime: Date }>;
+  /** Never rejects. After a failure the request stays counted, and the process warns once. */
   decrement(id: string): Promise<void>;
   resetKey(id: string): Promise<void>;
   resetAll(): Promise<void>;
@@ -154,17 +156,24 @@ class SharedCounters implements RateLimitStore {
     }
     // The condition also fails for an expired counter, which would return without a TTL.
     const isPositive = compare.value(key).notEquals('0');
-    await this.#registry.txn().if(isPositive).then(op.increment(key, -1)).commit();
+    try {
+      await this.#registry.txn().if(isPositive).then(op.increment(key, -1)).commit();
+    } catch (error) {
+      // Most versions of express-rate-limit await this in a listener, where nothing catches.
+      const text = `${this.prefix} may count a request that it should skip`;
+      warnOnce('HOLDFAST_RATE_LIMIT_DECREMENT', `${text}: ${messageOf(error)}`);
+    }
   }
 
-  async resetKey(id: string): Promise<void> {
+  /** The limiter declares that its `resetKey` returns nothing, so programs do not await it. */
+  resetKey(id: string): Promise<void> {
     this.#local.delete(this.#keyOf(id));
-    await this.#registry.delete(this.#keyOf(id));
+    return handled(this.#registry.delete(this.#keyOf(id)).then(() => undefined));
   }
 
-  async resetAll(): Promise<void> {
+  resetAll(): Promise<void> {
     this.#local.clear();
-    await this.#registry.deletePrefix(this.prefix);
+    return handled(this.#registry.deletePrefix(this.prefix).then(() => undefined));
   }
 
   #keyOf(id: string): string {

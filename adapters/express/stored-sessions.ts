@@ -16,16 +16,21 @@ import { warnOnce } from '../../src/system/index.ts';
 import { keyPart } from './arguments.ts';
 import { KeyCount } from './key-count.ts';
 import { FIRST_PART, OldestSessions } from './oldest-sessions.ts';
+import { SessionBound } from './session-bound.ts';
 
 /** A session as JSON has it. */
 export type Fields = Record<string, unknown>;
 
 interface Stored {
+  /** Undefined if the key has only its hash, and the last write was by release 0.7.0. */
+  readonly id: string | undefined;
   readonly data: Fields;
   readonly first: RegistryRecord;
   readonly partCount: number;
 }
 
+/** The property of the JSON that has the id, if the key has only its hash. */
+const ID_FIELD = '#id';
 const PART_BYTES = KIB;
 /** A transaction can write so many parts, and one page can hold them. */
 const MAX_PARTS = 512;
@@ -39,16 +44,16 @@ const FRESH_SHARE = 0.99;
 export class StoredSessions {
   readonly #registry: Registry;
   readonly #prefix: string;
-  readonly #maxKeys: number;
+  readonly #bound: SessionBound;
   readonly #count: KeyCount;
   readonly #oldest: OldestSessions;
 
-  constructor(registry: Registry, prefix: string, maxKeys: number) {
+  constructor(registry: Registry, prefix: string, maxKeys: number | undefined) {
     this.#registry = registry;
     this.#prefix = prefix;
-    this.#maxKeys = maxKeys;
+    this.#bound = new SessionBound(registry, maxKeys);
     this.#count = new KeyCount(registry, prefix);
-    this.#oldest = new OldestSessions(registry, prefix, maxKeys);
+    this.#oldest = new OldestSessions(registry, prefix, this.#bound);
   }
 
   /** Returns a session, with the record of its first part. */
@@ -56,21 +61,40 @@ export class StoredSessions {
     const parts: RegistryRecord[] = [];
     for await (const part of this.#registry.records({ prefix: this.#prefixOf(id) }))
       parts.push(part);
-    const [first] = parts;
-    if (first === undefined) return undefined;
-    const data: Fields = JSON.parse(Buffer.concat(parts.map(({ value }) => value)).toString());
-    return { data, first, partCount: parts.length };
+    return parts.length === 0 ? undefined : this.#storedIn(parts);
+  }
+
+  /** Yields all sessions as of one revision. */
+  async *all(): AsyncGenerator<Stored> {
+    const parts: RegistryRecord[] = [];
+    for await (const part of this.#registry.records({ prefix: this.#prefix })) {
+      const isNext = parts.length > 0 && part.key.endsWith(`/${FIRST_PART}`);
+      if (isNext) yield this.#storedIn(parts.splice(0));
+      parts.push(part);
+    }
+    if (parts.length > 0) yield this.#storedIn(parts);
+  }
+
+  #storedIn(parts: readonly RegistryRecord[]): Stored {
+    const first = parts[0]!;
+    const json = Buffer.concat(parts.map(({ value }) => value)).toString();
+    const { [ID_FIELD]: storedId, ...data } = JSON.parse(json);
+    const name = first.key.slice(this.#prefix.length, first.key.lastIndexOf('/'));
+    return { id: keyPart(name) === name ? name : storedId, data, first, partCount: parts.length };
   }
 
   /** Resolves to the session's `createRevision`; undefined if an empty one was not stored. */
   async create(id: string, data: Fields, ttlMs: number): Promise<number | undefined> {
-    const parts = partsOf(data);
-    await this.#count.refresh();
-    if (this.#count.value >= WARNING_SHARE * this.#maxKeys) {
+    const parts = partsOf(id, data);
+    await this.#refresh();
+    if (this.#isNearlyFull) {
       warnOnce('HOLDFAST_SESSIONS_FULL', `old sessions will soon end early: ${this.#advice()}`);
       if (Object.keys(data).every((name) => name === 'cookie')) return undefined;
     }
-    while (this.#count.value + parts.length > this.#maxKeys && (await this.#oldest.endSome())) {
+    while (
+      this.#count.value + parts.length > this.#bound.maxKeys &&
+      (await this.#oldest.endSome())
+    ) {
       await this.#count.refresh();
     }
     this.#checkRoom(parts.length, 1);
@@ -87,10 +111,10 @@ export class StoredSessions {
     for (;;) {
       const stored = await this.read(id);
       if (stored?.first.createRevision !== createRevision) return;
-      const parts = partsOf(apply(stored.data));
+      const parts = partsOf(id, apply(stored.data));
       const growth = Math.max(parts.length - stored.partCount, 0);
       if (growth > 0) {
-        await this.#count.refresh();
+        await this.#refresh();
         this.#checkRoom(growth, GROWTH_SHARE);
       }
       const write = this.#write(id, parts, ttlMs, isUnchanged(stored));
@@ -99,14 +123,15 @@ export class StoredSessions {
   }
 
   /** Extends a session's TTL. A put comes first, since `op.expire` fails during an upgrade. */
-  async touch(id: string, ttlMs: number): Promise<void> {
+  async touch(id: string, cookie: object | undefined, ttlMs: number): Promise<void> {
     const stored = await this.read(id);
     if (stored === undefined) return;
-    const { first, data } = stored;
+    const { first } = stored;
     // The first touch always writes: see `OldestSessions`.
     if (first.version > 1 && (first.ttlMs ?? 0) >= FRESH_SHARE * ttlMs) return;
+    const data = withExpiryOf(cookie, stored.data);
     try {
-      await this.#write(id, partsOf(data), ttlMs, isUnchanged(stored));
+      await this.#write(id, partsOf(id, data), ttlMs, isUnchanged(stored));
     } catch (error) {
       if (!(error instanceof HoldfastError && error.code === 'state-full')) throw error;
       await this.#expire(id, stored, ttlMs);
@@ -154,13 +179,22 @@ export class StoredSessions {
     return succeeded ? results[1]?.createRevision : undefined;
   }
 
+  async #refresh(): Promise<void> {
+    await this.#count.refresh();
+    if (this.#isNearlyFull) await this.#bound.refresh();
+  }
+
+  get #isNearlyFull(): boolean {
+    return this.#count.value >= WARNING_SHARE * this.#bound.maxKeys;
+  }
+
   #checkRoom(keys: number, share: number): void {
-    if (this.#count.value + keys <= share * this.#maxKeys) return;
+    if (this.#count.value + keys <= share * this.#bound.maxKeys) return;
     throw new HoldfastError('state-full', `the session was not saved: ${this.#advice()}`);
   }
 
   #advice(): string {
-    const use = `${this.#prefix} has ${this.#count.value} of ${this.#maxKeys} keys`;
+    const use = `${this.#prefix} has ${this.#count.value} of ${this.#bound.maxKeys} keys`;
     return `${use}; raise maxKeys of sessionStore, or save fewer sessions of anonymous callers`;
   }
 
@@ -177,8 +211,15 @@ function isUnchanged({ first }: Stored): Comparison {
   return compare.modRevision(first.key).equals(first.modRevision);
 }
 
-function partsOf(data: Fields): Uint8Array[] {
-  const bytes = Buffer.from(JSON.stringify(data));
+/** express-session computes `maxAge` from the stored `expires`, so a touch must move that too. */
+function withExpiryOf(cookie: object | undefined, data: Fields): Fields {
+  if (!cookie || !('expires' in cookie) || !cookie.expires) return data;
+  return { ...data, cookie: { ...(data['cookie'] as object), expires: cookie.expires } };
+}
+
+function partsOf(id: string, data: Fields): Uint8Array[] {
+  const named = keyPart(id) === id ? data : { ...data, [ID_FIELD]: id };
+  const bytes = Buffer.from(JSON.stringify(named));
   const length = Math.ceil(bytes.length / PART_BYTES);
   if (length > MAX_PARTS) {
     throw new HoldfastError('too-large', `a session may have ${MAX_PARTS} KiB, not ${length} KiB`);

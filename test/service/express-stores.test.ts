@@ -21,7 +21,7 @@ abstract class Store {
 }
 
 function sessionsOf(registry: Registry, maxKeys = 100) {
-  const store = sessionStore({ Store }, registry, { maxKeys });
+  const store: Store = sessionStore({ Store }, registry, { maxKeys });
   return {
     get: promisify(store.get.bind(store)),
     set: promisify(store.set.bind(store)),
@@ -232,4 +232,73 @@ test('creating a store starts nothing, and names a wrong argument', async () => 
   assert.throws(() => sessionStore(registry as never, registry), /express-session first/);
   await new Promise(setImmediate);
   assert.equal(node.status().phase, 'idle');
+});
+
+test('[FRAMEWORK-11] each call follows the saves that began before it', async () => {
+  await using node = testService();
+  const store = sessionStore({ Store }, node.registry);
+  void store.set('a', login());
+  const loaded = (await store.get('a'))!;
+  void store.set('a', Object.assign(loaded, { flash: 'saved' }));
+  assert.deepEqual(await store.get('a'), { ...login(), flash: 'saved' });
+  void store.destroy('a');
+  assert.equal(await store.get('a'), null);
+  void store.set('b', login());
+  assert.equal(await store.length(), 1);
+  void store.set('c', login());
+  void store.clear();
+  void store.set('d', login());
+  assert.deepEqual(await store.ids(), ['d']);
+});
+
+test('[FRAMEWORK-11] `all` and `ids` list large sessions, and those with hashed ids', async () => {
+  await using node = testService();
+  const store = sessionStore({ Store }, node.registry);
+  const sessions = { 'odd/id': login('eve'), a: login('€'.repeat(2_000)), b: login() };
+  for (const [id, data] of Object.entries(sessions)) await store.set(id, data);
+  await store.touch('odd/id', login());
+  assert.deepEqual(await store.get('odd/id'), login('eve'));
+  assert.deepEqual(await store.ids(), Object.keys(sessions));
+  const all = Object.entries(sessions).map(([id, data]) => Object.assign({ id }, data));
+  assert.deepEqual(await store.all(), all);
+});
+
+test('[FRAMEWORK-9] a touch moves the date of the cookie, which may last a century', async () => {
+  await using node = testService();
+  const store = sessionStore({ Store }, node.registry);
+  const lasting = { ...cookie, originalMaxAge: 100 * 365 * 86_400_000 };
+  await store.set('a', { cookie: lasting });
+  const expires = new Date(Date.now() + lasting.originalMaxAge);
+  await store.touch('a', { cookie: { ...lasting, expires } });
+  assert.deepEqual(await store.get('a'), { cookie: { ...lasting, expires: expires.toJSON() } });
+});
+
+test("[FRAMEWORK-12] the default bound follows the state's limit, and spares jobs", async () => {
+  await using node = await Holdfast.start({
+    id: 'a',
+    listen: '127.0.0.1:0',
+    store: new MemoryLogStore(),
+    settings: { maxStateBytes: 12_000 * 4_096 },
+    log: () => undefined,
+  });
+  const store = sessionStore({ Store }, node.registry);
+  const of500Keys = 'x'.repeat(499.5 * 1_024);
+  const counts: number[] = [];
+  for (let at = 0; at < 26; at++) {
+    await store.set(`s${at}`, login(of500Keys));
+    await node.jobs.queue('mails').add(at);
+    counts.push(await node.registry.count({ prefix: 'express-sessions/' }));
+  }
+  assert.equal(Math.max(...counts), 12_000);
+});
+
+test('[FRAMEWORK-13] failed calls that nobody awaits end no process', async () => {
+  const node = testService();
+  const sessions = sessionStore({ Store }, node.registry);
+  const limiter = rateLimitStore(node.registry, 'login');
+  await node.stop();
+  await limiter.decrement('ada');
+  const unawaited = [limiter.resetKey('ada'), limiter.resetAll(), sessions.destroy('a')];
+  await new Promise(setImmediate);
+  for (const call of unawaited) await assert.rejects(call, { code: 'stopped' });
 });

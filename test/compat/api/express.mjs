@@ -1,4 +1,5 @@
 /** The stores for Express, and the keys that two releases share during a deploy. */
+// oxlint-disable typescript/no-misused-promises -- `EventEmitter` declares no callbacks.
 import { EventEmitter } from 'node:events';
 import { promisify } from 'node:util';
 import { testService } from 'holdfast';
@@ -20,6 +21,12 @@ await check('sessionStore reads a stored session', async () => {
   await registry.put('express-sessions/a/001', '"ada"}');
   const store = sessionStore({ Store: EventEmitter }, registry, { maxKeys: 10 });
   deepEqual(await promisify(store.get.bind(store))('a'), { user: 'ada' });
+});
+
+await check('sessionStore: promises, all, ids', async () => {
+  const store = sessionStore({ Store: EventEmitter }, registry, { prefix: 'listed/' });
+  await store.set('a', { user: 'ada' });
+  deepEqual([await store.ids(), await store.all()], [['a'], [{ user: 'ada', id: 'a' }]]);
 });
 
 await check('both stores hash an unusual id as before', async () => {

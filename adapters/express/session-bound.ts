@@ -1,0 +1,39 @@
+/** The most keys that sessions may take: the option `maxKeys`, or a share of the state's limit. */
+import { KIB } from '../../src/base/index.ts';
+import type { Registry } from '../../src/client/index.ts';
+import type { RegistryClient } from '../../src/client/registry-client.ts';
+import { DEFAULT_MAX_KEYS } from './arguments.ts';
+
+/** A key takes up to 1.6 KiB, so sessions leave half of the state, even when they have grown. */
+const LIMIT_BYTES_PER_KEY = 4 * KIB;
+const READ_EVERY_MS = 60_000;
+
+export class SessionBound {
+  /** It never falls: a nearly full heap lowers the limit for a while, and must end no logins. */
+  maxKeys: number;
+  /** A program's own wrapper of a registry may have only the public methods. */
+  readonly #registry: Registry & Partial<Pick<RegistryClient, 'stateLimit'>>;
+  #nextReadAtMs: number;
+  #reading: Promise<void> | undefined;
+
+  constructor(registry: Registry, maxKeys: number | undefined) {
+    this.#registry = registry;
+    this.maxKeys = maxKeys ?? DEFAULT_MAX_KEYS;
+    this.#nextReadAtMs = maxKeys === undefined ? -Infinity : Infinity;
+  }
+
+  /** Concurrent callers share one read. */
+  async refresh(): Promise<void> {
+    if (performance.now() < this.#nextReadAtMs) return;
+    this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
+    await this.#reading;
+  }
+
+  async #read(): Promise<void> {
+    const limitBytes = await this.#registry.stateLimit?.();
+    // A node that has just started may not know the limit yet, so the next call asks again.
+    if (limitBytes === undefined) return;
+    this.maxKeys = Math.max(this.maxKeys, Math.floor(limitBytes / LIMIT_BYTES_PER_KEY));
+    this.#nextReadAtMs = performance.now() + READ_EVERY_MS;
+  }
+}
