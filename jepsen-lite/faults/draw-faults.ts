@@ -1,5 +1,5 @@
 /** Draws all faults of a run, with their targets and times, from a seed, before the run begins. */
-import type { RandomSource } from '../simulation/random.ts';
+import { power, type RandomSource } from '../simulation/random.ts';
 import { LEADER } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { linksOf } from './partition-links.ts';
@@ -60,7 +60,7 @@ export function drawFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   );
   const share = dice.magnitude(0.15, 1);
   const weights = kinds.map((kind) =>
-    dice.chance(share ** (1 / (FAVOURED[kind] ?? 1)))
+    dice.chance(power(share, 1 / (FAVOURED[kind] ?? 1)))
       ? dice.between(0.1, 1) * (FAVOURED[kind] ?? 1)
       : 0,
   );

@@ -4,6 +4,7 @@
  */
 import type { Request, Response } from '../../src/protocol/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
+import { power } from './random.ts';
 import type { RetrySafety, SentPart } from './retry-safety.ts';
 
 type Proposal = Extract<Request, { type: 'propose' }>;
@@ -38,7 +39,7 @@ export class LateCommands {
     if (request === undefined || !parts.every((part) => this.#safety.isDone(part))) return;
     const { world, network } = this.#cluster;
     const latencyMs = network.latencyMs(this.#random);
-    world.after(latencyMs * MAX_LATENCIES ** this.#random(), () =>
+    world.after(latencyMs * power(MAX_LATENCIES, this.#random()), () =>
       this.#arrives(request, parts, clusterId),
     );
   }

@@ -84,7 +84,7 @@ export class RandomSource {
    * likely.
    */
   magnitude(from: number, to: number): number {
-    return from * (to / from) ** this.random();
+    return from * power(to / from, this.random());
   }
 
   /** A whole number from 0 to below `limit`. */
@@ -105,4 +105,12 @@ export class RandomSource {
     const left = [...list];
     return list.map(() => left.splice(this.below(left.length), 1)[0]!);
   }
+}
+
+/**
+ * Raises a positive number to a fractional power. `**` rounds that differently from one version of
+ * Node.js to the next, and the last bit of a delay can change a whole run.
+ */
+export function power(base: number, exponent: number): number {
+  return Math.exp(exponent * Math.log(base));
 }
