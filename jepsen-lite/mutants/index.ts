@@ -14,6 +14,7 @@ import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { pathMutants } from './path-mutants.ts';
 import { queueMutants } from './queue-mutants.ts';
+import { readMutants } from './read-mutants.ts';
 import { registryMutants } from './registry-mutants.ts';
 import { repeatMutants } from './repeat-mutants.ts';
 import { replicaMutants } from './replica-mutants.ts';
@@ -32,6 +33,7 @@ const numbered = [
   ...pathMutants,
   ...ttlMutants,
   ...keyMutants,
+  ...readMutants,
   ...registryMutants,
   ...levelMutants,
   ...clusterMutants,

@@ -5,6 +5,7 @@ import type { NodeStop } from '../../src/embed/node-stop.ts';
 import type { Service } from '../../src/embed/service/service.ts';
 import { ProgramThread } from '../simulation/programs/thread.ts';
 import { TraceHash } from '../simulation/trace-hash.ts';
+import { CallScripts } from './call-scripts.ts';
 import { simulatedService, sleep } from './hosts.ts';
 import type { Machine } from './machine.ts';
 
@@ -145,6 +146,14 @@ export class Program {
     void this.#repeat(2_000, () => this.#contest());
     void this.#repeat(2_000, () => this.#readLastWrite());
     void this.#repeat(20_000, () => this.#readDuringLongCommand());
+    void this.#repeat(20_000, () => this.#runScript());
+  }
+
+  #runScript(): Promise<void> {
+    const { dice, world } = this.#machine;
+    const report = (text: string): void => this.#report('call-results', text);
+    const script = dice.pick(new CallScripts(this.service.registry, report).all);
+    return script(`scripts/${world.count()}/`);
   }
 
   async #repeat(maxPauseMs: number, work: () => Promise<void>): Promise<void> {

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import { counted } from '../report/numbers.ts';
 import type { WorkloadContext } from '../workloads/workload.ts';
-import type { TestSteps } from './machine-workload.ts';
+import { withWorkload, type TestSteps } from './machine-workload.ts';
 
 type Invoking = Pick<WorkloadContext, 'invoke'>;
 
@@ -28,14 +28,7 @@ export class FailedCalls {
         invoke: (f, what, call, output) =>
           client.invoke(f, what, () => this.#counting(f, call), output),
       }) satisfies Invoking;
-    // The prototype keeps the methods of a test that is the instance of a class.
-    return Object.setPrototypeOf(
-      {
-        ...test,
-        workload: (client: Client, shared: void) => workload(watched(client), shared),
-      },
-      test,
-    );
+    return withWorkload(test, (client: Client, shared: void) => workload(watched(client), shared));
   }
 
   /** One line for each call that failed in all runs, with its commonest error. */

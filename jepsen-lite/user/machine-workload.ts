@@ -41,6 +41,15 @@ export interface TestSteps<Client, Shared = void> {
   readonly check?: CheckHistory<Shared> | Checker;
 }
 
+/** Returns a copy of the test with another workload. */
+export function withWorkload<Client, Test extends TestSteps<Client>>(
+  test: Test,
+  workload: TestSteps<Client>['workload'],
+): Test {
+  // The prototype keeps the methods of a test that is the instance of a class.
+  return Object.setPrototypeOf({ ...test, workload }, test);
+}
+
 /** The steps of a test for one run. Each passes on what `setup` returned in this run. */
 export interface RunSteps<Client> {
   readonly setup: ((client: Client) => Promise<void>) | undefined;

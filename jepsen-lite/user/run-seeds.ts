@@ -74,8 +74,8 @@ export interface RunsResult {
   readonly lostLocks?: number;
   /**
    * What `simulate` found suspicious or left untested, without failing: a `TypeError` of `apply`, a
-   * function that depends on the runtime, a timer that never fired, a call that never succeeded.
-   * Absent if there is nothing.
+   * function that depends on the runtime, a timer that never fired, a call that never succeeded,
+   * a forgotten `unlock`, or callers that shared a hold. Absent if there is nothing.
    */
   readonly warnings?: readonly string[];
   /** A human-readable summary of the runs and their results. */

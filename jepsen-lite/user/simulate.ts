@@ -8,6 +8,7 @@ import { FailedCalls } from './failed-calls.ts';
 import type { MachineTest } from './machine-test.ts';
 import { MachineWarnings } from './machine-warnings.ts';
 import { OWN_WORKLOAD } from './machine-workload.ts';
+import { MisusedLocks } from './misused-locks.ts';
 import { runBeside, runInPlace, type ObservedRun } from './observed-runs.ts';
 import { checkMachineOptions, MACHINE_METHODS, mustHave } from './options.ts';
 import { runSeeds, type RunChoice, type RunOne, type RunsResult } from './run-seeds.ts';
@@ -75,8 +76,8 @@ export async function simulate(
   if (isClusterTest(test)) checkClusterTest(test);
   else mustHave('stateMachine', test.stateMachine(), MACHINE_METHODS);
   const calls = new FailedCalls();
-  // The branches differ only in their types.
-  const watched = isClusterTest(test) ? calls.watch(test) : calls.watch(test);
+  const locks = new MisusedLocks();
+  const watched = isClusterTest(test) ? locks.watch(calls.watch(test)) : calls.watch(test);
   const { run, explain, warnings } = new MachineRuns(watched);
   const own = {
     hasRegistry: isClusterTest(test),
@@ -89,8 +90,9 @@ export async function simulate(
     own,
     explain,
   });
-  // A run with a violation ends early, perhaps before a call's first success.
-  const lines = [...warnings.lines, ...(result.failure === undefined ? calls.lines : [])];
+  // A run with a violation ends early, perhaps before a call's first success, or before an unlock.
+  const ofClients = result.failure === undefined ? [...calls.lines, ...locks.lines] : [];
+  const lines = [...warnings.lines, ...ofClients];
   if (lines.length === 0) return result;
   const summary = [result.summary, ...lines.map((line) => `warning: ${line}`)].join('\n');
   return { ...result, summary, warnings: lines };

@@ -9,6 +9,7 @@ import { BREAK_NOTICED_MS } from '../checkers/callers/rules.ts';
 import { holdSituationsIn } from '../checkers/callers/situations.ts';
 import { LockCaller, type CallerPlan, type LockPlan } from './holds/caller.ts';
 import { HoldDrills } from './holds/drills.ts';
+import { readOwnWrites } from './holds/local-reads.ts';
 import { STUCK_MS, type ProgramContext } from './holds/programs.ts';
 import { RunningProgram } from './holds/running-program.ts';
 import { competeCalmly, keepRunningSections } from './holds/sections.ts';
@@ -80,6 +81,7 @@ async function live(running: RunningProgram): Promise<void> {
   };
   for (let i = 0; i < CALLERS; i++) running.spawn(() => keepCalling(running, plan, MAX_REST_MS));
   running.spawn(() => writeUnawaited(running));
+  running.spawn(() => readOwnWrites(running));
   running.spawn(() => keepRunningSections(running));
   let leftMs = context.random() * MAX_LIFE_MS;
   for (; leftMs > 0 && running.isWorking && !context.stopped(); leftMs -= POLL_MS) {

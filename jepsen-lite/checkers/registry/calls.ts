@@ -22,6 +22,7 @@ export interface LockTerms {
 export interface Selection {
   readonly revision?: number;
   readonly prefix?: string;
+  readonly start?: string;
   readonly end?: string;
   readonly minModRevision?: number;
   readonly maxModRevision?: number;

@@ -22,11 +22,11 @@ function isWithin(revision: number, min = 0, max = Infinity): boolean {
 }
 
 export function selected({ records }: State, selection: Selection): KeyRecord[] {
-  const { prefix = '', end, after, sortBy = 'key', descending } = selection;
+  const { prefix = '', start = '', end, after, sortBy = 'key', descending } = selection;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = selection;
   const sign = descending === true ? -1 : 1;
   return records
-    .filter(({ key }) => key.startsWith(prefix) && (end === undefined || key < end))
+    .filter(({ key }) => key.startsWith(prefix) && key >= start && (end === undefined || key < end))
     .filter(({ key }) => after === undefined || order(key, after) === sign)
     .filter(({ modRevision }) => isWithin(modRevision, minModRevision, maxModRevision))
     .filter(({ createRevision }) => isWithin(createRevision, minCreateRevision, maxCreateRevision))

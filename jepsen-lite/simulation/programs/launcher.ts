@@ -48,6 +48,7 @@ export class ProgramLauncher implements NodeFaults {
       hasNewestLevel: () => this.#atNewestLevel().length > 0,
       interrupting: (interruption, work) => this.#interrupting(client, interruption, work),
       transfer: () => this.transfer(),
+      pauseOthers: (id, forMs) => this.#pauseOthers(id, forMs),
       voters: () => this.#cluster.leader()?.raft.status().membership?.voters ?? [],
       endForGood: (id) => this.#operator.end(id, false),
       restart: (id) => this.#restart(id),
@@ -167,6 +168,15 @@ export class ProgramLauncher implements NodeFaults {
     if (!this.areActive || others.length === 0) return false;
     this.#operator.members.transfer(this.#dice.pick(others));
     return true;
+  }
+
+  #pauseOthers(id: string, forMs: number): boolean {
+    const cluster = this.#cluster;
+    // The faults of the bootstrap also occur during drills.
+    if (cluster.configuration.extras?.includes('founding') === true) return false;
+    const { role, ready, unhealthy } = cluster.at(id).node?.raft.status() ?? {};
+    if (role !== 'follower' || ready !== true || unhealthy !== undefined) return false;
+    return cluster.running().every((node) => node.id === id || this.pauseNode(node, forMs));
   }
 
   pauseNode(node: SimulatedNode, forMs: number): boolean {

@@ -6,6 +6,7 @@ import { HOLD_CALLS, PROGRAM_KINDS } from '../../checkers/callers/records.ts';
 import type { HoldCall, ProgramKind, SessionUse } from '../../checkers/callers/records.ts';
 import { BREAK_NOTICED_MS } from '../../checkers/callers/rules.ts';
 import { LockCaller, STUBBORN_MS, type CallerPlan } from './caller.ts';
+import { readBesideSilentLeader } from './local-reads.ts';
 import { OWN_TTL_MS, STUCK_MS, type ProgramContext } from './programs.ts';
 import type { RunningProgram } from './running-program.ts';
 import { writeOverTransfer } from './unawaited-writes.ts';
@@ -61,7 +62,8 @@ export class HoldDrills {
       this.#on('client', outlastStop),
       this.#nestOnEachKind().then(() => this.#transfer()),
     ]);
-    // These end nodes, which would disturb the others.
+    // These pause or end nodes, which would disturb the others.
+    await this.#on('replica', readBesideSilentLeader);
     await this.#on('worker', (running) => failWorker(running, 'workerDies'));
     await this.#on('worker', (running) => failWorker(running, 'workerSticks'));
   }

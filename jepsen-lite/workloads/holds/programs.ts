@@ -87,6 +87,8 @@ export interface Programs {
   interrupting<T>(interruption: Interruption, work: () => Promise<T>): Promise<T>;
   /** Asks the leader to transfer its leadership. Returns false if that is not possible now. */
   transfer(): boolean;
+  /** Pauses all other nodes. Returns false unless this one follows in a healthy cluster. */
+  pauseOthers(node: string, forMs: number): boolean;
   /** The voters that the leader knows. */
   voters(): readonly string[];
   /** Ends a node of a healed cluster, with its program. It stays away until `restart`. */

@@ -103,6 +103,7 @@ const GET: Options<api.GetOptions, Selection> = { revision: sometimes(0.25, revi
 const COUNT: Options<api.CountOptions, Selection> = {
   ...GET,
   prefix,
+  start: sometimes(0.2, anyKey),
   end: sometimes(0.2, (scene) => range(scene).to),
   minModRevision: sometimes(0.1, revision),
   maxModRevision: sometimes(0.1, revision),
