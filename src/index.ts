@@ -9,14 +9,19 @@
  * const { registry } = node;
  * await node.start();
  *
- * await registry.lock('runs'); // Other processes wait here.
- * const record = await registry.get('runs');
- * const count = Number(record?.text() ?? 0) + 1;
- * await registry.put('runs', String(count), { ttl: '1h' });
- * await registry.persist('runs'); // Removes the TTL.
- * await registry.unlock('runs');
+ * const session = await registry.openSession(); // Each caller has its own.
+ * try {
+ *   const lock = await registry.lock('runs', { session }); // Other callers wait here.
+ *   const record = await registry.get('runs');
+ *   const count = Number(record?.text() ?? 0) + 1;
+ *   await registry.put('runs', String(count), { session, ttl: '1h' });
+ *   await registry.persist('runs', { session }); // Removes the TTL.
+ *   await lock.unlock();
+ *   console.log(`run ${count}`);
+ * } finally {
+ *   await session.close(); // Also unlocks after an error.
+ * }
  *
- * console.log(`run ${count}`);
  * await node.stop();
  * ```
  */

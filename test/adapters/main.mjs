@@ -17,6 +17,7 @@ import { freePorts, freeRange } from '../../dist/test/support/ports.js';
 import { until } from '../../dist/test/support/until.js';
 import { buildOf, entryOf } from '../../dist/test/upgrade/builds.js';
 import { RELEASES } from '../../dist/test/upgrade/releases.js';
+import { wrongPages } from './redirects.mjs';
 import { addressOf, Replicas } from './replicas.mjs';
 
 const { values } = parseArgs({
@@ -51,6 +52,14 @@ const PACKAGES = [
   'vite@7',
   'vitest@4.1.12',
 ];
+/** Keyv 5.0.0 cannot be imported. */
+const OLDEST = [
+  'express@4.17.0',
+  'express-rate-limit@7.0.0',
+  'express-session@1.17.0',
+  'keyv@5.0.1',
+];
+const LOGINS = values.quick ? 10 : 100;
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-adapters-'));
 const replicas = new Replicas(directory, await freeRange());
@@ -69,13 +78,14 @@ function run(command, ...parameters) {
 }
 
 const write = (name, text) => writeFileSync(join(directory, name), text);
-const listing = (page) => blocksOf(`docs/developers/how-to/${page}.md`)[0].text;
+const listing = (page, at = 0) => blocksOf(`docs/developers/how-to/${page}.md`)[at].text;
 const times = (length, call) => Promise.all(Array.from({ length }, call));
 
 const app = listing('logins-and-rate-limits');
 cpSync('test/adapters/project', directory, { recursive: true });
 const sized = values.quick ? app.replace("'login'", `$&, { maxKeys: ${MAX_COUNTERS} }`) : app;
 write('app.mjs', sized.replace("service('shop'", `$&, { ${SMALL_STATE}, ${TIMEOUT} }`));
+write('routes.mjs', listing('logins-and-rate-limits', 1));
 write('keyv-store.mjs', listing('redis'));
 write('package.json', '{ "private": true }');
 // Without scripts, since `prepack` would delete the build that other suites are using.
@@ -84,8 +94,11 @@ const install = 'install --prefer-offline --ignore-scripts --legacy-peer-deps --
 run('npm', ...install.split(' '), `./${tarball}`, ...PACKAGES);
 
 test('the listing for Express compiles in strict TypeScript', () => {
+  const awaited = `const store = sessionStore(session, node.registry);
+    store.all().then(([one]) => store.destroy(one.id).then(() => one.cookie.path));
+    store.get('a', (_error, data) => data?.cookie.path);`;
   const files = ['typed.mts', 'typed.cts'];
-  for (const file of files) write(file, app.replace('COOKIE_SECRET', '$&!'));
+  for (const file of files) write(file, app.replace('COOKIE_SECRET', '$&!') + awaited);
   const flags = '--noEmit --strict --exactOptionalPropertyTypes --module nodenext --types node';
   run(resolve('node_modules/.bin/tsc'), ...flags.split(' '), ...files);
 });
@@ -98,6 +111,36 @@ test('the stores work with require, in a client that is no administrator', async
 test("the listing for Keyv passes Keyv's suite", () => {
   assert.match(run('node_modules/.bin/vitest', 'run'), /Tests +43 passed \(43\)/);
 });
+
+for (const age of ['oldest', 'newest']) {
+  test(`the listings outlive an outage and a full state, with the ${age} libraries`, async () => {
+    cpSync('test/adapters/project', join(directory, age), { recursive: true });
+    const files = {
+      'package.json': '{ "private": true }',
+      'app.mjs': app
+        .replace("service('shop'", "$&, { registry: { requestTimeout: '2s' } }")
+        .replace('limit: 100', '$&, skipSuccessfulRequests: true'),
+      'routes.mjs': listing('logins-and-rate-limits', 1),
+      'everywhere.mjs': `export ${listing('logins-and-rate-limits', 2)}`,
+      'keyv-store.mjs': listing('redis'),
+      'imports.mjs': listing('express', 1)
+        .replace('./holdfast.mjs', './app.mjs')
+        .replace(/await node\.start[^]*/, 'export { app as imports };'),
+    };
+    for (const [name, text] of Object.entries(files)) write(`${age}/${name}`, text);
+    if (age === 'oldest') run('npm', ...install.split(' '), '--prefix', age, ...OLDEST);
+    assert.equal(run(process.execPath, `${age}/outage.mjs`), 'done');
+  });
+}
+
+for (const [where, count] of Object.entries({ 'one process': 1, 'three replicas': 3 })) {
+  test(`Chromium gets no wrong page in ${LOGINS} logins on ${where}`, async (t) => {
+    const servers = new Replicas(directory, count === 1 ? 'local' : await freeRange());
+    t.after(() => servers.kill());
+    const ports = await times(count, async () => (await servers.start('pages.mjs')).port);
+    assert.deepEqual(await wrongPages(ports, LOGINS), []);
+  });
+}
 
 let callers = 0;
 const logIn = async (query = '') =>

@@ -176,3 +176,24 @@ test("[LOCK-304] the leader's listing outlives an error of its work", async () =
   );
   assert.deepEqual(lines, ['3']);
 });
+
+test('the copy of some keys outlives a compacted watch, and ends at a stop', async () => {
+  const lines = await linesOf(
+    START,
+    listing('watches', 'function follow').replace(
+      'onChange(copy);',
+      `$& if (copy.size === 0) {
+        await registry.put('config/a', '1');
+        await registry.compact((await registry.put('config/a', '2')).modRevision);
+      }`,
+    ),
+    `console.error = ({ code }) => console.log(code);
+    await registry.put('other', '');
+    await follow('config/', (copy) => {
+      console.log(copy.get('config/a'));
+      if (copy.get('config/a') === '2') void registry.put('config/a', '3');
+      if (copy.get('config/a') === '3') void node.stop();
+    });`,
+  );
+  assert.deepEqual(lines, ['undefined', 'compacted', '2', '3']);
+});

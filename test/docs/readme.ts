@@ -16,6 +16,8 @@ export function listing(part: string): string {
 }
 
 export const PROGRAM: string = listing('registry.put(');
+/** What the program does between the start and the stop of its node. */
+export const BODY: string = /node\.start\(\);\n([^]*)await node\.stop/.exec(PROGRAM)![1]!;
 
 /** Returns the lines that a script prints. */
 export async function linesOf(script: string): Promise<string[]> {

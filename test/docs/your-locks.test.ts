@@ -62,7 +62,7 @@ test('[KIT-652] a look at the signal does not fix the counter', inThird(2), asyn
 
 for (const name of ['counter-test.js', 'steps-test.js']) {
   test(`[KIT-651] the correct holder of ${name} passes, although it loses locks`, async () => {
-    const { passed, lostLocks, summary } = await run(name, fenced, seeds);
-    assert.ok(passed && lostLocks, summary);
+    const { passed, lostLocks, warnings, summary } = await run(name, fenced, seeds);
+    assert.ok(passed && lostLocks && !warnings, summary);
   });
 }

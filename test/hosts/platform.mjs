@@ -71,8 +71,9 @@ function addNetwork(host) {
 /** Writes a project in memory, whose server runs the README's program at each request. */
 function writeImage(folder) {
   const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
-  const [, body] = /await node\.start\(\);\n([^]*?)console\.log/.exec(readme);
-  const program = `export async function run(registry) {${body}return count;}`;
+  const [, body] = /await node\.start\(\);\n([^]*?)await node\.stop/.exec(readme);
+  const returning = body.replace(/console\.log.*/, 'return count;');
+  const program = `export async function run(registry) {${returning}}`;
   mkdirSync(join(folder, 'node_modules'), { recursive: true });
   symlinkSync(ROOT, join(folder, 'node_modules/holdfast'));
   const scripts = { start: 'node server.mjs', wrapped: 'timeout 1h node --no-addons server.mjs' };

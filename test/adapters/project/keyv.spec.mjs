@@ -6,7 +6,8 @@ import * as vitest from 'vitest';
 import { keyvStore } from './keyv-store.mjs';
 
 const node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() });
-const store = () => keyvStore(node.registry);
+let stores = 0;
+const store = () => keyvStore(node.registry, `keyv/${stores++}/`);
 vitest.afterAll(() => node.stop());
 keyvTestSuite(vitest, Keyv, store);
 keyvIteratorTests(vitest, Keyv, store);

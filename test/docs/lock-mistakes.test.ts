@@ -1,0 +1,52 @@
+/** The kit reports common mistakes with locks, and passes the README's program. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runInThisContext } from 'node:vm';
+import { simulate } from '../../jepsen-lite/index.ts';
+import { BODY } from './readme.ts';
+
+const README_OF_0_7 = `
+  await registry.lock('runs');
+  const record = await registry.get('runs');
+  const count = Number(record?.text() ?? 0) + 1;
+  await registry.put('runs', String(count), { ttl: '1h' });
+  await registry.persist('runs');
+  await registry.unlock('runs');`;
+
+/** Each client has two callers of this code. No two of them may print the same line. */
+async function warningsOf(code: string): Promise<string> {
+  const handle = runInThisContext(`async (registry, console) => { ${code} }`);
+  const runs = { seeds: 1, time: '1s', nodes: 3, clients: 2, faults: ['kill'], shrink: 0 } as const;
+  const { passed, warnings, summary } = await simulate({
+    ...runs,
+    setup: (): string[] => [],
+    async workload({ registry, invoke, pause, stopped }, lines) {
+      const log = (line: string): number => lines.push(line);
+      const caller = async (): Promise<void> => {
+        while (!stopped()) {
+          await invoke('handle', {}, () => handle(registry, { log }));
+          await pause(100);
+        }
+      };
+      await Promise.all([caller(), caller()]);
+    },
+    check: (_, lines) => (new Set(lines).size < lines.length ? 'an update is lost' : undefined),
+  });
+  assert.ok(passed, summary);
+  return warnings?.join('\n') ?? '';
+}
+
+test("[KIT-790] the README's program passes without a warning", async () => {
+  assert.equal(await warningsOf(BODY), '');
+});
+
+test('[KIT-790] the callers of its former program share a hold', async () => {
+  assert.match(await warningsOf(README_OF_0_7), /hold lock 'runs' at once/);
+});
+
+for (const call of ['lock', 'acquire']) {
+  test(`[KIT-790] a forgotten unlock after ${call} is reported`, async () => {
+    const code = `await registry.${call}('seats', { wait: '200ms' });`;
+    assert.match(await warningsOf(code), /still held lock 'seats'/);
+  });
+}
