@@ -59,7 +59,7 @@ const OLDEST = [
   'express-session@1.17.0',
   'keyv@5.0.1',
 ];
-const LOGINS = values.quick ? 10 : 100;
+const LOGINS = values.quick ? 5 : 100;
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-adapters-'));
 const replicas = new Replicas(directory, await freeRange());

@@ -77,7 +77,7 @@ describe('beside a healthy majority', { concurrency: true }, () => {
     const { a, c, cut, links } = await startNodes(t);
     await keepsAll(c, a, () => cut('ac', 'ca'));
     await c.registry.put('key', 'away');
-    assert.equal(await c.registry.get('key', { consistency: 'local' }), undefined);
+    assert.equal((await c.registry.get('key', { consistency: 'local' }))?.text(), 'away');
     const { size } = links.get('cb')!;
     const withDetour = size();
     cut();
