@@ -327,7 +327,10 @@ test('[KIT-653] a lock that is held all the time does not hide another', async (
     },
   });
   // No client waits for the lock `leader`, so its losses do not count.
-  assert.match(summary, /\nholders lost \d locks?, .*\nnot tested: no holder ever lost 'leader'$/);
+  assert.match(
+    summary,
+    /\nholders lost \d locks?, .*\nnot tested: no holder ever lost 'leader'\nwarning: .*held.*$/,
+  );
 });
 
 test('[KIT-650] a run that takes locks has written, whatever its calls are named', async () => {
