@@ -148,8 +148,7 @@ async function checkSigterm(project) {
 
 async function checkSwap(project) {
   const counts = async (line, count) => {
-    // By default `next dev` kills its server 100 ms after the signal, which the next start reports.
-    const server = await serve(project, `NEXT_EXIT_TIMEOUT_MS=10000 ${line}`);
+    const server = await serve(project, line);
     await Promise.all([server.prints(/count \d+ in \w+\n/), server.request('POST', '/count')]);
     assert.match(server.output, new RegExp(`count ${count}\n`));
     server.signalGroup('SIGINT');
@@ -160,7 +159,9 @@ async function checkSwap(project) {
   await project.run(`${INSTALL} better-sqlite3@13 classic-level@3`);
   await counts(FRAMEWORKS.next.dev, '1 in file');
   project.edit(project.jobsFile, "('shop')", "('shop', { store: 'sqlite' })");
-  await counts(FRAMEWORKS.next.dev, '2 in sqlite');
+  // By default `next dev` cuts the stop short, which a start in production would then report.
+  const orderly = 'NEXT_MANUAL_SIG_HANDLE=true NEXT_EXIT_TIMEOUT_MS=10000';
+  await counts(`${orderly} ${FRAMEWORKS.next.dev}`, '2 in sqlite');
 
   project.edit(project.jobsFile, "'sqlite'", "'level'");
   project.append(project.jobsFile, "import 'better-sqlite3';\nimport 'classic-level';\n");
