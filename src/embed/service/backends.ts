@@ -44,6 +44,8 @@ function clientSettings(
   return { ...connectSettings(given as ConnectOptions), environment };
 }
 
+const FIRST_CALL = { request: { type: 'status' }, repeatable: true, timeoutMs: 30_000 } as const;
+
 function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Backend {
   const { discover = [], create = true } = options;
   const { place, isInMemory, prepare } = replicaStore(options, log);
@@ -66,6 +68,8 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
         .then((store) => startReplica({ ...setup, store, signal }))
         .catch(withRemedyForScripts);
       hosts(node);
+      // Connect now: at a peak of load, a first call would spend its time on the handshake.
+      node.route.link.call(FIRST_CALL).catch(() => undefined);
       if (options.data !== undefined) unmarkUnsaved(options.data);
       return {
         ...node.route,

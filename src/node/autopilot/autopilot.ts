@@ -151,7 +151,8 @@ export class Autopilot implements AutopilotCalls {
     const { membership, membershipIndex, commitIndex } = status;
     if (isJoint(membership) || membershipIndex > commitIndex) return;
     const next = (leadership.plan = plan(leadership.replicas, this.#policy));
-    if (!this.#propose(status, leadership.replicas, next))
+    // Among busy replicas, a further change of leader would take half of the time to hand over.
+    if (!this.#propose(status, leadership.replicas, next) && slackMs < COLLECT_MS)
       this.#transferIfLeaving(leadership, nowMs);
   }
 
