@@ -24,8 +24,8 @@ const MAX_IN_FLIGHT_SHARE = 0.65;
 const USUAL_TIMEOUT_MS = 5_000;
 /** How many iterations of a busy process's event loop a response takes. */
 const RESPONSE_STALLS = 6;
-/** Each sent call that times out shrinks the window. */
-const TIMEOUT_FACTOR = 0.99;
+/** Each sent call that times out shrinks the window, so a whole window leaves a quarter. */
+const TIMEOUT_STEP = 0.75;
 /** A rate is measured over at least this time, and this many calls. */
 const PERIOD_MS = 500;
 const PERIOD_CALLS = 16;
@@ -49,6 +49,7 @@ interface Period {
   readonly calls: number;
   served: number;
   peak: number;
+  hasTimeouts: boolean;
 }
 
 const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
@@ -93,7 +94,8 @@ export class CallWindow {
     const period = (this.#period ??= this.#newPeriod(nowMs, load));
     period.peak = Math.max(period.peak, load);
     if (nowMs >= deadlineMs) {
-      this.size = Math.max(min, Math.floor(TIMEOUT_FACTOR * Math.min(this.size, load)));
+      this.size = Math.max(min, Math.min(this.size, load) - TIMEOUT_STEP);
+      period.hasTimeouts = true;
       return;
     }
     if (
@@ -120,9 +122,10 @@ export class CallWindow {
   /** Whether a call that has waited can still finish, behind those in flight. */
   mayStart(inFlight: number, sinceMs: number, deadlineMs: number): boolean {
     const nowMs = this.#environment.now();
-    // While all sent calls time out, no rate can be measured. So some must start with more time.
-    const isBlind = this.size < this.#sizes.max && !this.isSaturated;
-    const reserveMs = Math.min((isBlind ? 1 : RESERVE_SHARE) * (nowMs - sinceMs), MAX_RESERVE_MS);
+    // While sent calls time out, no rate is measured. So a call then needs half of its time.
+    const reserveMs = this.#period?.hasTimeouts
+      ? Math.min(nowMs - sinceMs, USUAL_TIMEOUT_MS / 2)
+      : Math.min(RESERVE_SHARE * (nowMs - sinceMs), MAX_RESERVE_MS);
     const timeoutMs = deadlineMs - sinceMs;
     const maxMs =
       this.#sizes.isErratic === true
@@ -138,7 +141,7 @@ export class CallWindow {
   }
 
   #newPeriod(sinceMs: number, calls: number): Period {
-    return { sinceMs, calls, served: 0, peak: 0 };
+    return { sinceMs, calls, served: 0, peak: 0, hasTimeouts: false };
   }
 
   #fits(neededMs: number, leftMs: number, timeoutMs: number): boolean {
