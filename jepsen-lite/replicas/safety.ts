@@ -111,7 +111,12 @@ export class ReplicaSafety {
   givesUp({ id, view, hasResumed }: SimulatedReplica, how: GivenUpStore['how']): void {
     this.#fleet.met(how === 'emptied' ? 'storeEmptied' : 'handedOver');
     this.observeAll();
-    const { givenUp, commitIndex: index, membership } = this.cluster;
+    const { givenUp, commitIndex, membership } = this.cluster;
+    // A leader that removes itself commits entries while its status no longer shows that role.
+    const statuses = this.#fleet.all().flatMap(({ node }) => node?.raft.status() ?? []);
+    const index = statuses
+      .filter(({ clusterId }) => clusterId === membership?.clusterId)
+      .reduce((highest, one) => Math.max(highest, one.commitIndex), commitIndex);
     if (how === 'ended' && this.#mayKeepVote(id, membership)) return this.#fleet.met('voteKept');
     givenUp.push({
       id,
