@@ -67,6 +67,7 @@ export class CallWindow {
   #capacityPerMs = Infinity;
   /** Calls with a timeout below this are shed, since one of them could not be served. */
   #shedsBelowMs = 0;
+  #shed = 0;
 
   constructor(environment: ClientEnvironment, sizes: WindowSizes) {
     this.#environment = environment;
@@ -112,9 +113,10 @@ export class CallWindow {
 
   /** Whether a new call with this timeout may queue behind `load` others. */
   mayWait(load: number, timeoutMs: number): boolean {
-    if (timeoutMs < this.#shedsBelowMs) {
-      const waitMs = (load - this.size) / this.#capacityPerMs;
-      if (waitMs > SHEDDING_SHARE * timeoutMs) return false;
+    const waitMs = (load - this.size) / this.#capacityPerMs;
+    if (timeoutMs < this.#shedsBelowMs && waitMs > SHEDDING_SHARE * timeoutMs) {
+      this.#shed++;
+      return false;
     }
     return this.#sizes.isErratic === true || this.#fits(this.neededMs(load), timeoutMs, timeoutMs);
   }
@@ -122,8 +124,9 @@ export class CallWindow {
   /** Whether a call that has waited can still finish, behind those in flight. */
   mayStart(inFlight: number, sinceMs: number, deadlineMs: number): boolean {
     const nowMs = this.#environment.now();
-    // While sent calls time out, no rate is measured. So a call then needs half of its time.
-    const reserveMs = this.#period?.hasTimeouts
+    // Once calls fail in numbers anyway, it is better to serve those that have half of their time.
+    const isFailing = this.#period?.hasTimeouts === true || this.#shed > this.#sizes.max;
+    const reserveMs = isFailing
       ? Math.min(nowMs - sinceMs, USUAL_TIMEOUT_MS / 2)
       : Math.min(RESERVE_SHARE * (nowMs - sinceMs), MAX_RESERVE_MS);
     const timeoutMs = deadlineMs - sinceMs;
@@ -159,7 +162,7 @@ export class CallWindow {
     const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * limitMs);
     this.size = Math.max(min, Math.min(max, Math.floor(rate.perMs * inFlightMs)));
     this.#capacityPerMs = rate.isCapacity && this.#lastRate.isCapacity ? perMs : Infinity;
-    if (!rate.isCapacity) this.#shedsBelowMs = 0;
+    if (!rate.isCapacity) this.#shedsBelowMs = this.#shed = 0;
     this.#lastRate = rate;
   }
 

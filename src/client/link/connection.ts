@@ -185,9 +185,13 @@ export class Connection {
    * while a busy process makes every attempt slow.
    */
   get isWorthWaiting(): boolean {
-    if (this.isToLeader) return true;
-    const isSlow = this.handshakeMs >= SILENCE_MS || recentStallMs(this.#options.environment) > 0;
-    return isSlow && this.leader !== '';
+    if (this.isToLeader || this.isMerelySlow) return true;
+    return this.handshakeMs >= SILENCE_MS && this.leader !== '';
+  }
+
+  /** Whether a timeout is no fault of the node: it has a leader, and this process is busy. */
+  get isMerelySlow(): boolean {
+    return this.leader !== '' && recentStallMs(this.#options.environment) > 0;
   }
 
   /** Whether the node has not responded to a ping in time. */

@@ -8,7 +8,6 @@ import {
   type Backoff,
   type Consistency,
   recoveryIn,
-  RESPONSE_ITERATIONS,
 } from '../../base/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
 import type { OwnEndpointOptions, OwnNode } from './own-endpoint.ts';
@@ -25,7 +24,7 @@ import { WriteBatcher, mayBeBatched } from './write-batcher.ts';
 import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
 import { Deadlines } from '../time/deadlines.ts';
-import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
 import { TRANSIENT_CODES } from './errors.ts';
 import {
   type CallOutcome,
@@ -413,11 +412,11 @@ export class RetryingLink implements Link {
       // Only a spare knows the leader and still cannot forward.
       if (error.code === 'no-leader' && error.leader !== undefined)
         this.#connector.failOver(connection);
+      else if (error.code === 'timeout' && connection.isMerelySlow) return;
       else if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
     },
     onNoResponse: (connection, forMs) => {
-      const busyMs = RESPONSE_ITERATIONS * recentStallMs(this.#options.environment);
-      if (forMs >= MIN_NO_RESPONSE_MS + busyMs) this.#countFailure(connection);
+      if (forMs >= MIN_NO_RESPONSE_MS && !connection.isMerelySlow) this.#countFailure(connection);
     },
     expired: (call) =>
       call.fail(timeoutError(call, this.#waiting.has(call) ? this.#connector : undefined)),

@@ -24,6 +24,8 @@ type Stop = Pick<Downtime, 'sessions'> & { readonly date: number; readonly wasKi
 
 /** A holder touches its lock four times a second, so one that was killed has ended by then. */
 const HEARTBEAT_MARGIN_MS = 1_000;
+/** Busy processes need seconds to connect to a new holder. */
+const RECONNECT_MS = 10_000;
 
 export class HolderLock {
   /** Returns the time that each session had left when this process's node stopped. */
@@ -112,10 +114,12 @@ export class HolderLock {
     };
   }
 
-  /** Whether the holder's node does not run: it has missed two heartbeats, or opens the store. */
+  /** Whether the holder has missed two heartbeats, opens the store, or has just opened it. */
   get isStalled(): boolean {
     const heartbeatAt = this.#heartbeatAt();
     if (heartbeatAt === undefined) return false;
+    const socket = statSync(holderSocket(this.#data), { throwIfNoEntry: false });
+    if (socket !== undefined && dateNow() - socket.mtimeMs < RECONNECT_MS) return true;
     return dateNow() - heartbeatAt > HEARTBEAT_MARGIN_MS / 2 || !readHolder(this.#data);
   }
 

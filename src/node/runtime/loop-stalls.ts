@@ -97,6 +97,6 @@ export class LoopStalls {
     this.#overloadedAt = now;
     if (now - this.#warnedAt.overload < OVERLOAD_REPEAT_MS) return;
     this.#warnedAt.overload = now;
-    this.#environment.log('warn', text, this.#isAlone());
+    this.#environment.log('warn', text);
   }
 }

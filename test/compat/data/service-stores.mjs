@@ -1,4 +1,5 @@
 /** Folders of services without backups, whose stores are named, moved, or the program's own. */
+/* oxlint-disable typescript/no-misused-promises -- in 0.7.0 the session store needs callbacks */
 import { EventEmitter } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
