@@ -49,16 +49,15 @@ async function loop(call: OverloadCall, callers: number, forMs: number): Promise
     }
   };
   await Promise.all(Array.from({ length: callers }, caller));
-  const done = call === 'jobs' ? runs - runsBefore : served;
-  return { perSecond: (1000 * done) / elapsedMs(), failed };
+  const runsPerSecond = (1000 * (runs - runsBefore)) / elapsedMs();
+  return { perSecond: (1000 * served) / elapsedMs(), runsPerSecond, failed };
 }
 
-/** The rate is that of the second half. A job counts when it has run. */
+/** The rates are those of the second half. */
 async function flood(call: OverloadCall, perSecond: number, forMs: number): Promise<Figures> {
   const bystander = await registry.acquire('bystander');
   const elapsedMs = stopwatch();
   let [sent, served, unknown] = [0, 0, 0];
-  const done = (): number => (call === 'jobs' ? runs : served);
   const count = (): void => void served++;
   const countError = ({ outcome }: Library.HoldfastError): void => {
     if (outcome === 'unknown') unknown++;
@@ -71,13 +70,16 @@ async function flood(call: OverloadCall, perSecond: number, forMs: number): Prom
     }
   };
   await sendUntil(forMs / 2);
-  const [before, halfMs] = [done(), stopwatch()];
+  const [before, halfMs] = [{ served, runs }, stopwatch()];
   await sendUntil(forMs);
-  const rate = (1000 * (done() - before)) / halfMs();
+  const rates = {
+    perSecond: (1000 * (served - before.served)) / halfMs(),
+    runsPerSecond: (1000 * (runs - before.runs)) / halfMs(),
+  };
   const recoveryMs = stopwatch();
   while (recoveryMs() < MAX_RECOVERY_MS && !(await succeeds(CALLS[call]()))) await sleep(50);
   return {
-    perSecond: rate,
+    ...rates,
     unknown,
     lostLocks: Number(bystander.signal.aborted),
     recoveryMs: recoveryMs(),

@@ -13,6 +13,7 @@ import { contest, nameOfEarlier, stateless, type Bench, type Family } from './fa
 const PROGRAM = fileURLToPath(new URL('../overload/process.js', import.meta.url));
 const SETUPS = ['one machine', 'replicas'] as const;
 const MACHINE_PROCESSES = 4;
+const WARM_UP_MS = 8_000;
 const LOOP_MS = 3_500;
 
 interface Flood extends Point {
@@ -75,13 +76,21 @@ function inEachSetup<P extends Point>(
 
 const measureFlood: Measure<Flood> = async ([loud, other], { call, factor, forMs }) => {
   const loop = { type: 'loop', call, callers: 100, forMs: LOOP_MS } as const;
-  await ask(loud!, loop);
-  const capacityPerSecond = (await ask(loud!, loop))['perSecond']!;
+  await ask(loud!, { ...loop, forMs: WARM_UP_MS });
+  const before = await ask(loud!, loop);
   const [flood, quiet] = await Promise.all([
-    ask(loud!, { type: 'flood', call, perSecond: factor * capacityPerSecond, forMs }),
+    ask(loud!, { type: 'flood', call, perSecond: factor * before['perSecond']!, forMs }),
     ask(other!, { type: 'quiet', forMs }),
   ]);
-  return { ...flood, ...quiet, capacityPerSecond, share: flood['perSecond']! / capacityPerSecond };
+  const shareOf = (figure: string): number => flood[figure]! / before[figure]!;
+  const ofJobs = call === 'jobs' && { runShare: shareOf('runsPerSecond') };
+  return {
+    ...flood,
+    ...quiet,
+    ...ofJobs,
+    capacityPerSecond: before['perSecond']!,
+    share: shareOf('perSecond'),
+  };
 };
 
 const measureTurns: Measure<Point> = async (processes) => {
@@ -103,6 +112,7 @@ export const overload: Family = {
   columns: [
     { figure: 'capacityPerSecond', title: 'capacity', digits: 0 },
     { figure: 'share', title: 'share left', digits: 2 },
+    { figure: 'runShare', title: 'of jobs run', digits: 2 },
     { figure: 'unknown', title: 'unknown', digits: 0 },
     { figure: 'lostLocks', title: 'lost locks', digits: 0 },
     { figure: 'quietFailed', title: 'others failed', digits: 0 },
