@@ -77,3 +77,14 @@ test('[BUSY-6] a follower gets the whole time only from a busy process', async (
   }
   assert.deepEqual(timeouts, [2_000, 5_400]);
 });
+
+test('[BUSY-6] timeouts do not make a busy process leave its leader', async () => {
+  const { time, cluster, registry, run } = raisedHarness();
+  await run(registry.get('key'));
+  await time.advance(100);
+  Object.assign(time, { stallSince: () => 600 });
+  const channels = [...cluster.node('a:1').channels];
+  cluster.fateOf = ({ type }) => ({ type: type === 'query' ? 'lost' : 'served' });
+  for (let i = 0; i < 3; i++) await run(assert.rejects(registry.get('key', { timeout: '1s' })));
+  assert.ok(channels.length === 1 && cluster.node('a:1').channels.has(channels[0]!));
+});
