@@ -75,3 +75,16 @@ test('[LOAD-1] the window follows a short timeout', async () => {
   await run(5_000, 2);
   assert.deepEqual([tally.served.length - served, tally.late], [5_000, late]);
 });
+
+test('[LOAD-1] calls that time out in flight are not replaced', async () => {
+  const time = new VirtualTime();
+  const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
+  let [sent, replacements] = [0, 0];
+  while (gate.tryEnter()) sent++;
+  const patient = { deadlineMs: time.now() + 60_000, signal: undefined };
+  for (let i = 0; i < 500; i++) void gate.wait(patient).then(() => replacements++);
+  await time.advance(5_000);
+  while (sent-- > 0) gate.leave({ deadlineMs: time.now(), signal: undefined });
+  await time.advance(1);
+  assert.equal(replacements, REQUEST_WINDOW.min);
+});

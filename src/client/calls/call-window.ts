@@ -24,8 +24,6 @@ const MAX_IN_FLIGHT_SHARE = 0.65;
 const USUAL_TIMEOUT_MS = 5_000;
 /** How many iterations of a busy process's event loop a response takes. */
 const RESPONSE_STALLS = 6;
-/** Each sent call that times out shrinks the window, so a whole window leaves a quarter. */
-const TIMEOUT_STEP = 0.75;
 /** A rate is measured over at least this time, and this many calls. */
 const PERIOD_MS = 500;
 const PERIOD_CALLS = 16;
@@ -52,6 +50,10 @@ interface Period {
   hasTimeouts: boolean;
 }
 
+function newPeriod(sinceMs: number, calls: number): Period {
+  return { sinceMs, calls, served: 0, peak: 0, hasTimeouts: false };
+}
+
 const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
 
 export class CallWindow {
@@ -67,6 +69,7 @@ export class CallWindow {
   #capacityPerMs = Infinity;
   /** Calls with a timeout below this are shed, since one of them could not be served. */
   #shedsBelowMs = 0;
+  /** The number of new calls that were shed. */
   #shed = 0;
 
   constructor(environment: ClientEnvironment, sizes: WindowSizes) {
@@ -91,24 +94,23 @@ export class CallWindow {
     if (this.#period === undefined && load < min) return;
     if (load === 0) return this.#reset();
     const nowMs = this.#environment.now();
-    if (this.#period === undefined) this.#unqueuedMs = Math.max(0, nowMs - deadlineMs + timeoutMs);
-    const period = (this.#period ??= this.#newPeriod(nowMs, load));
+    const tookMs = nowMs < deadlineMs ? nowMs - deadlineMs + timeoutMs : 0;
+    if (this.#period === undefined) this.#unqueuedMs = Math.max(0, tookMs);
+    const period = (this.#period ??= newPeriod(nowMs, load));
     period.peak = Math.max(period.peak, load);
     if (nowMs >= deadlineMs) {
-      this.size = Math.max(min, Math.min(this.size, load) - TIMEOUT_STEP);
+      // No call takes its place, since the node may still have to apply it.
+      this.size = Math.max(min, Math.min(this.size - 1, load));
       period.hasTimeouts = true;
       return;
     }
-    if (
-      ++period.served < Math.max(PERIOD_CALLS, Math.min(period.calls, this.size)) ||
-      nowMs - period.sinceMs < PERIOD_MS
-    )
-      return;
+    const calls = Math.max(PERIOD_CALLS, Math.min(period.calls, this.size));
+    if (++period.served < calls || nowMs - period.sinceMs < PERIOD_MS) return;
     if (period.peak < min) return this.#reset();
     const perMs = period.served / (nowMs - period.sinceMs);
-    if (this.size === min) this.#unqueuedMs = min / perMs;
+    if (this.size === min && !period.hasTimeouts) this.#unqueuedMs = min / perMs;
     this.#adjustTo({ perMs, isCapacity: period.peak >= this.size }, timeoutMs);
-    this.#period = this.#newPeriod(nowMs, load);
+    this.#period = newPeriod(nowMs, load);
   }
 
   /** Whether a new call with this timeout may queue behind `load` others. */
@@ -141,10 +143,6 @@ export class CallWindow {
   /** The time that a call needs behind so many others; 0 while the capacity is unknown. */
   neededMs(ahead: number): number {
     return (MARGIN * (ahead + 1)) / this.#capacityPerMs;
-  }
-
-  #newPeriod(sinceMs: number, calls: number): Period {
-    return { sinceMs, calls, served: 0, peak: 0, hasTimeouts: false };
   }
 
   #fits(neededMs: number, leftMs: number, timeoutMs: number): boolean {
