@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { codecs, type RegistryRecord } from '../../src/client/index.ts';
+import { levelForCommand } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
 
 const addOne = (record?: RegistryRecord): number => Number(record?.text() ?? 0) + 1;
@@ -157,4 +158,21 @@ test('[API-1004] an update needs no permission for the lock of its turns', async
   };
   for (const sum of ['1', '2']) assert.equal((await run(registry.update('n', addOne))).text(), sum);
   assert.equal(denials, 1);
+});
+
+test('[API-1006] updates ask for level 7, and go on if an absent member blocks it', async () => {
+  const { registry, cluster, run } = raisedHarness({}, 6);
+  await run(registry.put('n', '0', { ttl: '1h' }));
+  const fields = { retryAfterMs: 200, reason: 'absent-member' } as const;
+  let hasAsked = false;
+  cluster.fateOf = (request) => {
+    if (request.type !== 'propose' || levelForCommand(request.command) <= 6)
+      return { type: 'served' };
+    hasAsked = true;
+    return { type: 'refused', code: 'overloaded', fields };
+  };
+  const records = await run(
+    Promise.all(Array.from({ length: 20 }, () => registry.update('n', addOne))),
+  );
+  assert.deepEqual([hasAsked, records.at(-1)?.text()], [true, '20']);
 });

@@ -218,9 +218,7 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   failed(reason: unknown): void {
     if (reason instanceof HoldfastError && this.ordered !== undefined) {
       const waitMs = reason.fields?.retryAfterMs;
-      // A member may stay away for long, and later writes must not overtake this one.
-      const isInTheWay =
-        reason.fields?.reason === 'absent-member' && this.#queue.delaysOthers(this.#place);
+      const isInTheWay = reason.fields?.reason === 'absent-member' && !this.#mayAwaitMember();
       if (waitMs !== undefined && this.#canWait(waitMs) && !isInTheWay) {
         this.#isInDoubt ||= reason.outcome === 'unknown';
         return this.#sendAfter(waitMs);
@@ -233,6 +231,16 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     if (verified === undefined) return this.#moveOrGiveUp(reason);
     this.#queue.hold(this.#place);
     verified.then(() => this.#moveOrGiveUp(reason)).catch((error: unknown) => this.giveUp(error));
+  }
+
+  /**
+   * A member may stay away for long, and later writes must not overtake this one. A transaction
+   * keeps half of its time, in which `update` can do without the new level.
+   */
+  #mayAwaitMember(): boolean {
+    const { command, deadline } = this.#proposal;
+    const keptMs = command.type === 'txn' ? (deadline.timeoutMs ?? 0) / 2 : 0;
+    return this.#canWait(keptMs) && !this.#queue.delaysOthers(this.#place);
   }
 
   /** Retries the command in a replacement session. This happens at most once per command. */

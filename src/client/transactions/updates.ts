@@ -24,6 +24,8 @@ export type Change = (record: Found) => Next | Promise<Next>;
 const KEEP_TTL: KeyTtl = { ttlMs: 0, keepTtl: true };
 /** For conflicts with writers that take no turns, such as `put`. */
 const BACKOFF: Backoff = { firstMs: 2, maxMs: 125 };
+const LEVEL_RETRY_MS = 60_000;
+/** The share of its time that a read must leave for the swap. */
 const SWAP_SHARE = 0.3;
 const ONE_AT_A_TIME = { min: 1, max: 1, isErratic: true };
 /** A swap does not send a longer value back, since both values must fit into one command. */
@@ -53,6 +55,7 @@ export class Updates {
   readonly #gates = new Map<ByteString, CallGate>();
   readonly #turns: UpdateTurns;
   readonly #closed = sharedController();
+  #lacksLevelUntilMs = -Infinity;
 
   constructor(calls: RegistryCalls, commit: Commit, takeLock: TakeLock) {
     this.#turns = new UpdateTurns(calls.environment, takeLock);
@@ -160,14 +163,17 @@ export class Updates {
       return await this.#swap(update, conditions, putOperation(key, value, options));
     }
     const mayLackLevel = keepsTtl && !supports(link.level ?? 0, 'keepTtl');
-    try {
-      const ttl = keepsTtl ? KEEP_TTL : { ttlMs: 0 };
-      return await this.#swap(update, conditions, replaceOperation(before, value, ttl));
-    } catch (error) {
-      if (!mayLackLevel || !isRejected(error, 'invalid-command', 'overloaded')) throw error;
-      const put = replaceOperation(before, value, ttlLeft(before, environment.now() - readAtMs));
-      return await this.#swap(update, sameRevision(key, before), put);
+    if (!mayLackLevel || environment.now() >= this.#lacksLevelUntilMs) {
+      try {
+        const ttl = keepsTtl ? KEEP_TTL : { ttlMs: 0 };
+        return await this.#swap(update, conditions, replaceOperation(before, value, ttl));
+      } catch (error) {
+        if (!mayLackLevel || !isRejected(error, 'invalid-command', 'overloaded')) throw error;
+        this.#lacksLevelUntilMs = environment.now() + LEVEL_RETRY_MS;
+      }
     }
+    const put = replaceOperation(before, value, ttlLeft(before, environment.now() - readAtMs));
+    return await this.#swap(update, sameRevision(key, before), put);
   }
 
   async #swap(
