@@ -3,12 +3,13 @@
  * client has seen, although the serving node may lag, as after a failover.
  */
 import { HoldfastError } from '../../base/index.ts';
+import type { DirectReads } from '../../protocol/index.ts';
 import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
-/** While a request is pending, the node in this process is asked again at this interval. */
+/** While a request is pending, the node in this process is checked at this interval. */
 const OWN_NODE_EVERY_MS = 50;
 /** The errors that do not indicate an outage. */
 const CLIENT_ERRORS: ReadonlySet<string> = new Set(['aborted', 'closed', 'stopped', 'overloaded']);
@@ -57,23 +58,27 @@ async function firstResult(
   deadline: CallDeadline,
   minRevision: number,
 ): Promise<QueryResult> {
-  const readDirectly = (): Uint8Array | undefined =>
-    calls.direct('local', minRevision, deadline.signal)?.query(encodeQuery(query), 'local');
+  const ownNode = (): DirectReads | undefined =>
+    calls.direct('local', minRevision, deadline.signal);
+  const send = (): Promise<QueryResult> =>
+    calls.queryFor(query, 'local', deadline, (result) => result, minRevision);
+  const readFrom = async (own: DirectReads): Promise<QueryResult> => {
+    // A node that declines a direct read, as when a tick is due, gets the request.
+    const payload = own.query(encodeQuery(query), 'local');
+    return payload === undefined ? await send() : calls.read(payload);
+  };
+  const atOnce = ownNode();
+  if (atOnce !== undefined) return await readFrom(atOnce);
   let cancel: (() => void) | undefined;
-  const poll = (resolve: (payload: Uint8Array) => void): void => {
+  const poll = (resolve: (own: DirectReads) => void): void => {
     cancel = calls.environment.setTimer(OWN_NODE_EVERY_MS, () => {
-      const payload = readDirectly();
-      if (payload === undefined) poll(resolve);
-      else resolve(payload);
+      const own = ownNode();
+      if (own === undefined) poll(resolve);
+      else resolve(own);
     });
   };
-  const atOnce = readDirectly();
-  if (atOnce !== undefined) return calls.read(atOnce);
   try {
-    return await Promise.race([
-      calls.queryFor(query, 'local', deadline, (result) => result, minRevision),
-      new Promise(poll).then((payload) => calls.read(payload)),
-    ]);
+    return await Promise.race([send(), new Promise(poll).then(readFrom)]);
   } finally {
     cancel?.();
   }

@@ -277,8 +277,9 @@ export class RetryingLink implements Link {
     this.#detour?.observe();
     const away = this.#detour?.connection;
     const main = away === undefined || isLocal(call.call.request) ? this.#main() : away;
-    if (main === undefined) this.#waiting.add(call);
-    else (this.#followerFor(call, main) ?? main).send(call);
+    const connection = this.#followerFor(call, main) ?? main;
+    if (connection === undefined) this.#waiting.add(call);
+    else connection.send(call);
   }
 
   #main(): Connection | undefined {
@@ -287,7 +288,7 @@ export class RetryingLink implements Link {
     return this.#follower.whileDialing(this.clusterId) ?? main;
   }
 
-  #followerFor({ call, failures }: PendingCall, main: Connection): Connection | undefined {
+  #followerFor({ call, failures }: PendingCall, main?: Connection): Connection | undefined {
     const { request, minRevision } = call;
     if (minRevision === undefined || request.type !== 'query' || failures > 0) return undefined;
     return this.#follower?.insteadOf(main, request.consistency, minRevision);
