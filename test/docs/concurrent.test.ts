@@ -42,6 +42,15 @@ async function work() {
 }
 const most = () => registry.count({ prefix: 'together/' });
 
+/** An update passes its turn on just after it has resolved, and long before a TTL would end. */
+async function heldLocks() {
+  for (const endMs = Date.now() + 3_000; ; await setTimeout(10)) {
+    const { locks } = await registry.locks();
+    const hasOnlyTurns = locks.length > 0 && locks.every(({ key }) => key.endsWith(' (update)'));
+    if (!hasOnlyTurns || Date.now() > endMs) return locks;
+  }
+}
+
 async function clear() {
   for await (const { key } of registry.records()) await registry.delete(key);
 }
@@ -74,7 +83,7 @@ function sourceOf(one: Case): string {
   return `{
     async before() { await clear(); ${one.before ?? ''} },
     async handle(id) { ${one.handler(listing)} },
-    async result() { return { result: ${one.result}, locks: (await registry.locks()).locks }; },
+    async result() { return { result: ${one.result}, locks: await heldLocks() }; },
   }`;
 }
 

@@ -23,6 +23,7 @@ import { World } from '../../jepsen-lite/simulation/world.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
 
 const SEEDS = Array.from({ length: 180 }, (_, i) => i + 1);
+const ONLY_BY_NAME = ['compare-and-swap', 'overload'];
 const configuration = {
   ...drawConfiguration(1, { workload: 'etcd', nodes: 1, clients: 5, faultsMs: 3_000, extras: [] }),
   workload: 'mixed',
@@ -40,7 +41,7 @@ test('[KIT-770] seeds choose several workloads, and each workload and extra come
   const names = drawn.flatMap((one) => sharesOf(one).map(({ workload }) => workload));
   assert.ok(names.length > 5 * SEEDS.length, `${names.length} workloads`);
   for (const [name, create] of Object.entries(simulatedWorkloads)) {
-    const isInMix = create().mustFail === undefined && name !== 'compare-and-swap';
+    const isInMix = create().mustFail === undefined && !ONLY_BY_NAME.includes(name);
     assert.equal(names.includes(name), isInMix, name);
   }
   for (const extra of EXTRAS) {
