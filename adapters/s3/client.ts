@@ -32,13 +32,14 @@ export async function loadSdk(name = '@aws-sdk/client-s3'): Promise<Sdk> {
 export function defaultClient({ S3Client }: Sdk): sdk.S3Client {
   const { AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, AWS_REGION, AWS_DEFAULT_REGION } = process.env;
   const hasEndpoint = Boolean(AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
+  const hasBucketInHost = process.env['AWS_S3_FORCE_PATH_STYLE']?.trim().toLowerCase() === 'false';
   const usual = 'us-east-1';
   let found: Promise<string> | undefined;
   const ofProfile = () => (found ??= new S3Client({}).config.region().catch(() => usual));
   return new S3Client({
     region: AWS_REGION || AWS_DEFAULT_REGION || (hasEndpoint ? usual : ofProfile),
     followRegionRedirects: true,
-    forcePathStyle: hasEndpoint,
+    forcePathStyle: hasEndpoint && !hasBucketInHost,
     // Other services reject Amazon's newer checksums, so uploads carry `Content-MD5` instead.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',

@@ -141,3 +141,11 @@ test('[AUTO-11] a wrong region, policy or address has a remedy', async (t) => {
   }
   assert.throws(() => s3Storage('s3://host:9000/bucket'), /AWS_ENDPOINT_URL/);
 });
+
+test("[AUTO-11] a variable puts the bucket into the host's name", async (t) => {
+  await mock(t, ok);
+  const sdk = await loadSdk();
+  assert.equal(defaultClient(sdk).config.forcePathStyle, true);
+  process.env['AWS_S3_FORCE_PATH_STYLE'] = 'false';
+  assert.equal(defaultClient(sdk).config.forcePathStyle, false);
+});
