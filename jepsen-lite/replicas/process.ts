@@ -73,7 +73,8 @@ export class ReplicaProcess implements SimulatedReplica {
       observer: this.view,
     });
     this.#idle = new IdleStore(this.#store, incarnation);
-    this.#backups = fleet.backups && backupsOf(this, fleet.backups, world);
+    const { backups } = fleet;
+    this.#backups = backups && backupsOf(this, backups, world, backups.storageOf(this));
     this.#run().then(
       (why) => this.#exit(why, false),
       (error: unknown) => this.#exit(error, false),

@@ -10,6 +10,7 @@ import type { WaitReason } from './gate.ts';
 import { Gatekeeper, type Outcome } from './gatekeeper.ts';
 import { outsiderError, unusableError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
+import { isOtherEnvironment } from './record.ts';
 import { Restorer } from './restorer.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
 import {
@@ -17,8 +18,9 @@ import {
   hasFinalWith,
   isBehind,
   isKept,
-  isOfCommand,
   isOutdated,
+  isSavedFinally,
+  lastOwner,
   recordOf,
 } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
@@ -102,7 +104,8 @@ export class AutoBackups implements ReplicaBackups {
 
   get owner(): ReplicaBackups['owner'] {
     const top = this.#gate.watch.last?.records[0];
-    return top?.storage === this.#context.storage.address ? top : undefined;
+    if (top?.storage !== this.#context.storage.address) return undefined;
+    return isOtherEnvironment(top, this.#context) ? undefined : top;
   }
 
   /** Resolves to the addresses in the highest record; to none if the storage fails. */
@@ -143,7 +146,7 @@ export class AutoBackups implements ReplicaBackups {
       const error = view().log === undefined ? unusableError(address, cause) : undefined;
       if (error !== undefined) throw error;
       const { watch } = this.#gate;
-      const isOwned = reason === 'owner' && !isOfCommand(watch.last!);
+      const isOwned = reason === 'owner' && lastOwner(watch.last!) !== 'command';
       onWait(waitText(address, reason, watch, cause), isOwned);
     };
     const outcome = await this.#gate.pass({ view, waits }, signal);
@@ -165,6 +168,17 @@ export class AutoBackups implements ReplicaBackups {
 
   newerThan(own: LogPosition | undefined): ReturnType<ReplicaBackups['newerThan']> {
     return this.#restorer.newerThan(own);
+  }
+
+  get goneMs(): number {
+    return Math.floor(this.#gate.goneMs(true));
+  }
+
+  /** Resolves to whether the storage is known to have all acknowledged writes of a stopped log. */
+  async hasAllOf(log: LogPosition): Promise<boolean> {
+    const look = await this.#gate.watch.look(this.#closed.signal).catch(() => undefined);
+    if (look === undefined) return false;
+    return isOutdated(look, log) ? isKept(look, log) : isSavedFinally(look, log);
   }
 
   async saveYielded({ machine, ...position }: StoredState): Promise<string> {
@@ -208,8 +222,8 @@ export class AutoBackups implements ReplicaBackups {
     const epoch = recordOf(look, log)?.epoch;
     if (!rescues || epoch === undefined) return false;
     const saver = new Saver(this.#context, source, () => epoch);
-    if (isOutdated(look, applied) && !isKept(look, applied)) {
-      await attempt('save', closed, () => saver.saveYielded(closed));
+    if (isOutdated(look, applied)) {
+      if (!isKept(look, applied)) await attempt('save', closed, () => saver.saveYielded(closed));
     } else if (!addsNothing(look, applied)) {
       await attempt('save', closed, () => saver.save(epoch, false, closed));
     }

@@ -3,10 +3,11 @@ import { HoldfastError } from '../base/index.ts';
 import type { Environment } from '../node/index.ts';
 import { onAbort } from '../system/index.ts';
 import type { Problems } from './problems.ts';
+import type { PlatformEnvironment } from './record.ts';
 import type { BackupStorage } from './storage.ts';
 import { TimedStorage } from './timed-storage.ts';
 
-export interface BackupSettings {
+export interface BackupSettings extends Partial<PlatformEnvironment> {
   readonly clusterName: string;
   /** Names this process to those that find it as the owner. */
   readonly host: string;
@@ -21,6 +22,8 @@ export interface BackupSettings {
    * the storage of a higher rank.
    */
   readonly rank?: number;
+  /** Lifts that rule, without raising the rank in the record, which a rollback would meet. */
+  readonly mayTakeAnyRank?: boolean;
   /** The option `backupInterval`. */
   readonly everyMs?: number | undefined;
   /** See `maxBackupGrowthBytes`. */
@@ -28,6 +31,8 @@ export interface BackupSettings {
 }
 
 export interface BackupContext extends BackupSettings, Pick<Problems, 'attempt' | 'report'> {
+  readonly platform: string;
+  readonly environmentId: string;
   readonly environment: Environment;
   readonly storage: TimedStorage;
   /** Aborts when the process is done with the storage. */
@@ -42,7 +47,8 @@ export function contextOf(
   closed: AbortSignal,
 ): BackupContext {
   const storage = new TimedStorage(given, environment);
-  return { ...settings, environment, storage, attempt, report, closed };
+  const { platform = '', environmentId = '' } = settings;
+  return { ...settings, platform, environmentId, environment, storage, attempt, report, closed };
 }
 
 /** @throws HoldfastError `configuration-mismatch` for the name of another service */

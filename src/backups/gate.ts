@@ -5,12 +5,13 @@
  */
 import { wasRecoveredFrom } from '../base/index.ts';
 import { chooseOrigin, type GateView, type Yield } from '../replica/index.ts';
-import type { OwnerRecord, Start } from './record.ts';
+import { isOtherEnvironment } from './record.ts';
+import type { OwnerRecord, PlatformEnvironment, Start } from './record.ts';
 import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
 import {
   isMisplaced,
-  isOfCommand,
   isSavedFinally,
+  lastOwner,
   newestOwner,
   recordOf,
   type Log,
@@ -24,19 +25,23 @@ export const SILENCE_MS = { leader: 20_000, survivor: 25_000, empty: 30_000 } as
 /** A living owner's record changes sooner. */
 const LIVING_MS = 15_000;
 
-export interface Candidate extends GateView {
+export interface Candidate extends GateView, PlatformEnvironment {
+  /** Undefined exactly if `node` is `none`. */
   readonly log: Log | undefined;
-  /** Its last claim, until it has served on that. */
+  /** Its last claim, until it has served on that. A claim that has lapsed is never fresh again. */
   readonly claim: { readonly id: string; readonly isFresh: boolean } | undefined;
-  /** The identifiers of its secrets, and the option `adopts`. */
+  /** The identifiers of its secrets. */
   readonly secrets: readonly string[];
+  /** The option: the identifier of a secret or an environment whose storage it may take. */
+  readonly adopts: string | undefined;
+  /** See `BackupSettings`. */
   readonly rank: number;
   /** False for fixed peers, which only a person stops. */
   readonly mayYield: boolean;
 }
 
 /** Why a storage is not this process's to take. */
-export type Outsider = 'secret' | 'development';
+export type Outsider = 'secret' | 'environment' | 'development';
 
 export type WaitReason =
   | 'storage'
@@ -89,8 +94,10 @@ export function leads({ node }: GateView): boolean {
 function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   const [top] = look.records;
   if (top === undefined || recordOf(look, own.log) !== undefined) return undefined;
-  const sharesSecret = top.secrets.some((one) => own.secrets.includes(one));
+  const isAdopted = [...top.secrets, top.environmentId].some((one) => one === own.adopts);
+  const sharesSecret = isAdopted || top.secrets.some((one) => own.secrets.includes(one));
   if (top.secrets.length > 0 && !sharesSecret) return 'secret';
+  if (isOtherEnvironment(top, own) && !isAdopted) return 'environment';
   return top.rank > own.rank ? 'development' : undefined;
 }
 
@@ -103,7 +110,7 @@ function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {
 function asOutdated(look: Look, own: Candidate, log: Log): Decision {
   const { node, peers } = own;
   // A wrong address, or a lone survivor of 0.6.0, must not end a cluster that serves.
-  const isDoubtful = recordOf(look, log) === undefined || look.records[0]!.start === '';
+  const isDoubtful = recordOf(look, log) === undefined || lastOwner(look) === 'legacy';
   const stays = !own.mayYield || node === 'stopping' || (isDoubtful && node === 'serving');
   if (stays) return wait('two-clusters');
   if (isMisplaced(look, log)) {
@@ -121,7 +128,7 @@ function yieldOf(look: Look, own: Candidate, log: Log): Yield {
   const isReverted = look.records.some((one) => one.start === 'revert' && one.epoch > epoch);
   const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
   // A leader's data are a whole service's, which may still run on another directory.
-  const mayRunElsewhere = leads(own) && !hasEnded(look) && !isOfCommand(look);
+  const mayRunElsewhere = leads(own) && !hasEnded(look) && lastOwner(look) !== 'command';
   const discards = own.mayRecover || isGivenUp || (!saves && !mayRunElsewhere);
   return { type: 'yield', successor, saves, discards, isReverted };
 }
@@ -136,7 +143,7 @@ function asLeader(look: Look, own: Candidate, log: Log): Decision {
   if (recordOf(look, log) !== top) return untilSilent(look, SILENCE_MS.leader) ?? claim('resume');
   if (own.node !== 'sealed' || top.claim === own.claim?.id) return RESUME;
   // One machine undoes no stop, so its heartbeat suffices while nobody waits for its silence.
-  return top.members.length === 0 && look.markCount === 0 ? RESUME : claim('resume');
+  return lastOwner(look) !== 'replicas' && look.markCount === 0 ? RESUME : claim('resume');
 }
 
 function withoutLeader(look: Look, own: Candidate): Decision {
@@ -148,12 +155,11 @@ function withoutLeader(look: Look, own: Candidate): Decision {
   if (running === 'own' || running === 'other') return wait('election');
   // The other voter commits nothing without this one, so it need not be dead.
   const isCurrent = won === 'continue' || (recordOf(look, own.log) === top && !hasEnded(look));
-  if (own.isHalf && isCurrent && top?.start) {
-    return running === 'none' ? claim('continue') : wait('election');
-  }
+  if (!own.isHalf || !isCurrent) return toBegin(look, own);
   // The other voter may know no claims, so only discovery can show that it is gone.
-  if (own.isHalf && isCurrent) return agree ? claim('continue') : wait('discovery');
-  return toBegin(look, own);
+  if ((lastOwner(look) ?? 'legacy') === 'legacy')
+    return agree ? claim('continue') : wait('discovery');
+  return running === 'none' ? claim('continue') : wait('election');
 }
 
 function toBegin(look: Look, own: Candidate): Decision {
@@ -194,16 +200,15 @@ function isDiscoveryOpen(look: Look, { peers, returnMs }: Candidate): boolean {
 
 function silenceFor(look: Look, { log, peers, returnMs = 0 }: Candidate): number {
   const hasMore = log !== undefined && !addsNothing(look, log);
-  const usualMs = hasMore || seemsProbed(look) ? SILENCE_MS.survivor : SILENCE_MS.empty;
+  // If every wait were the same, a probe could end each start just after its claim.
+  const isEarly = look.wasMarked || abortedStarts(look) % 2 === 1;
+  const usualMs = hasMore || isEarly ? SILENCE_MS.survivor : SILENCE_MS.empty;
   return Math.max(usualMs, peers.missing === 'closed' ? returnMs : 0);
 }
 
-/**
- * Whether a liveness probe seems to restart the processes. If each start lasts two, three or six
- * steps, the sixth would claim just before a kill, again and again. The fifth then does not.
- */
-function seemsProbed({ wasMarked, records }: Look): boolean {
-  return wasMarked || records.findIndex((one) => !hasEndedEarly(one)) % 2 === 1;
+/** Counts the latest clusters in a row that have ended at their start. */
+function abortedStarts({ records }: Look): number {
+  return records.findIndex((one) => !hasEndedEarly(one));
 }
 
 /** Whether a cluster that began with data has sent one heartbeat at most. */

@@ -4,9 +4,9 @@ import { ownerName } from './catalog.ts';
 import { dateOf, sleep, within, type BackupContext } from './context.ts';
 import { decide, leads, SILENCE_MS, STEP_MS } from './gate.ts';
 import type { Candidate, Decision, WaitReason } from './gate.ts';
-import { Heartbeat } from './heartbeat.ts';
+import { Heartbeat, HEARTBEAT_MS } from './heartbeat.ts';
 import { recordIn, recordText, type OwnerRecord, type Start } from './record.ts';
-import { addsNothing, lastEpoch, newestOwner, recordOf, type Look } from './standing.ts';
+import { addsNothing, hasEnded, lastEpoch, newestOwner, recordOf, type Look } from './standing.ts';
 import { StorageWatch } from './storage-watch.ts';
 
 /** Leaders and disks resume once the storage has failed for this long. */
@@ -75,6 +75,21 @@ export class Gatekeeper {
   /** What the storage has shown before this process's unused claim. */
   get beforeClaim(): Look | undefined {
     return this.#claim?.before;
+  }
+
+  /**
+   * How long the former cluster had been gone at this process's claim; 0 unless that has won.
+   * @param isSurvivor whether this process was in touch with that cluster until its wait began
+   */
+  goneMs(isSurvivor: boolean): number {
+    const claim = this.#claim;
+    if (claim === undefined || this.watch.last?.records[0]?.claim !== claim.record.claim) return 0;
+    const { before, run, askedAtMs } = claim;
+    if (before.records.length === 0 || hasEnded(before)) return 0;
+    // The owner may have served until its next heartbeat was due.
+    const silentMs = Math.max(0, (before.markCount + 1) * STEP_MS - HEARTBEAT_MS);
+    // A leader that had lost the storage may have served after the first marks.
+    return isSurvivor ? Math.min(silentMs, askedAtMs - run.begunAtMs) : silentMs;
   }
 
   /** Call it when the cluster serves. Whoever is sealed after that must claim again. */
@@ -192,21 +207,25 @@ export class Gatekeeper {
 
   #signed(record: OwnerRecord): OwnerRecord {
     const { clusterName, host, storage, secrets = [], rank = 0 } = this.#context;
+    const { platform, environmentId } = this.#context;
     const { addresses, isEphemeral = false } = this.host ?? {};
-    const cluster = { members: addresses?.() ?? [], secrets, isEphemeral };
+    const cluster = { members: addresses?.() ?? [], secrets, isEphemeral, platform, environmentId };
     const own = { clusterName, host, writer: this.#writer, storage: storage.address };
     return { ...record, ...own, ...cluster, rank: Math.max(record.rank, rank) };
   }
 
   #candidate(run: Run): Candidate {
-    const { secrets = [], adopts, rank = 0 } = this.#context;
+    const { secrets = [], adopts, rank = 0, platform, environmentId } = this.#context;
     const view = run.view();
     return {
       ...view,
       log: view.log && { ...view.log, bootstrapper: this.host?.name },
       claim: this.#claim && { id: this.#claim.record.claim, isFresh: this.#isFresh(run) },
-      secrets: adopts === undefined ? secrets : [...secrets, adopts],
-      rank,
+      secrets,
+      adopts,
+      platform,
+      environmentId,
+      rank: this.#context.mayTakeAnyRank === true ? Infinity : rank,
       mayYield: this.host !== undefined,
     };
   }

@@ -43,7 +43,7 @@ export function unusableError(address: string, cause: unknown): HoldfastError | 
 }
 
 export function outsiderError(address: string, reason: Outsider, look: Look): HoldfastError {
-  const { host, secrets } = look.records[0]!;
+  const { host, secrets, platform, environmentId } = look.records[0]!;
   const text = `${address} has the backups of a cluster on ${host}`;
   const own = 'give this one its own `backups` (HOLDFAST_BACKUPS)';
   const details = {
@@ -52,6 +52,10 @@ export function outsiderError(address: string, reason: Outsider, look: Look): Ho
       'replace a secret, deploy OLD,NEW, then NEW,OLD, then NEW. If the old secret is lost, or ' +
       `there was none, stop its cluster, and start once with HOLDFAST_ADOPTS=${secrets[0]} ` +
       '(the option `adopts`)',
+    environment:
+      `in another environment on ${platform}. If this one is a preview or staging, ${own}, or ` +
+      'none. If the service has moved here, stop that cluster, and start once with ' +
+      `HOLDFAST_ADOPTS=${environmentId} (the option \`adopts\`)`,
     development:
       `and this process seems to run in development: ${own}, or none. If it is meant to take ` +
       'these backups over, set NODE_ENV=production',

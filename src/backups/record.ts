@@ -37,10 +37,35 @@ export interface OwnerRecord {
   readonly isEphemeral: boolean;
   /** The storage's address. In a copy of the storage, `members` belong to another service. */
   readonly storage: string;
+  /** See `PlatformEnvironment`. Both are empty if it is unknown, or 0.7.0 has written last. */
+  readonly platform: string;
+  readonly environmentId: string;
+}
+
+/**
+ * - `legacy`: release 0.6.0, which knows no claims. A damaged record counts as that too.
+ * - `command`: a release command, whose disk ends with it.
+ * - `one-machine`: the holder of a store on one machine, or a cluster with fixed peers.
+ */
+export type Owner = 'legacy' | 'command' | 'one-machine' | 'replicas';
+
+export function ownerOf({ start, members, isEphemeral }: OwnerRecord): Owner {
+  if (start === '') return 'legacy';
+  if (members.length > 0) return 'replicas';
+  return isEphemeral ? 'command' : 'one-machine';
+}
+
+/** The environment of a platform that copies a service's variables into its previews. */
+export type PlatformEnvironment = Pick<OwnerRecord, 'platform' | 'environmentId'>;
+
+/** A move to another platform is no copy, since no platform hands its variables to another. */
+export function isOtherEnvironment(one: PlatformEnvironment, other: PlatformEnvironment): boolean {
+  return one.platform === other.platform && one.environmentId !== other.environmentId;
 }
 
 export function recordText(record: OwnerRecord): string {
-  return JSON.stringify({ ...record, epoch: undefined });
+  const unknown = record.platform === '' && { platform: undefined, environmentId: undefined };
+  return JSON.stringify({ ...record, epoch: undefined, ...unknown });
 }
 
 /** A damaged record counts as that of an unknown process. */
@@ -72,6 +97,8 @@ export function recordIn(epoch: number, json: string): OwnerRecord {
     rank: number('rank'),
     isEphemeral: found['isEphemeral'] === true,
     storage: text('storage'),
+    platform: text('platform'),
+    environmentId: text('environmentId'),
   };
 }
 

@@ -16,9 +16,8 @@ import type { RegistryStateMachine } from '../registry/index.ts';
 import { OWN_SEED_ADDRESS, type LogPosition } from '../replica/index.ts';
 import { recentCrashes, type BackupFile } from './catalog.ts';
 import { checkName, dateOf, sleep, type BackupContext } from './context.ts';
-import { STEP_MS } from './gate.ts';
 import type { Gatekeeper } from './gatekeeper.ts';
-import { hasEnded, lastEpoch, type Look } from './standing.ts';
+import { lastEpoch, type Look } from './standing.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 const POLL_MS = 1_000;
@@ -71,7 +70,7 @@ export class Restorer {
     this.#report(loaded, loss);
     if (recentCrashes(before, lastEpoch(before), date) > 1) environment.log('error', CRASH_LOOP);
     const [owner] = before.records;
-    const silentMs = owner && !hasEnded(before) ? (before.markCount + 1) * STEP_MS : 0;
+    const silentMs = this.#gate.goneMs(false);
     const { revision, time } = machine.beginHold(isFinal(loss) ? Infinity : silentMs, date);
     // The bootstrap raises it to the date. This covers a clock that is behind.
     const index = Math.max(revision, file.index, before.backups[0]?.index ?? 0) + LOST_WRITES;

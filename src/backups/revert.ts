@@ -11,14 +11,16 @@ import { contextOf, within } from './context.ts';
 import { SILENCE_MS, type WaitReason } from './gate.ts';
 import { Gatekeeper, type Petition } from './gatekeeper.ts';
 import { Problems } from './problems.ts';
-import type { OwnerRecord } from './record.ts';
+import { recordIn, type OwnerRecord } from './record.ts';
 import type { Look } from './standing.ts';
 import type { BackupStorage } from './storage.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 export interface Reversion {
-  /** A file of the storage that has passed its checks, and what its header says. */
-  readonly name: string;
+  /** Yields the gzip of a backup that has passed its checks. */
+  readonly read: () => AsyncIterable<Uint8Array>;
+  /** Its name in the storage, if it is there. The next two members are from its header. */
+  readonly name: string | undefined;
   readonly clusterName: string;
   readonly savedAt: number;
   readonly host: string;
@@ -30,7 +32,7 @@ export interface Reversion {
  */
 export function revert(
   given: BackupStorage,
-  { name, clusterName, savedAt, host }: Reversion,
+  { read, name, clusterName, savedAt, host }: Reversion,
   environment: Environment,
 ): Promise<string | undefined> {
   return within([], async (signal) => {
@@ -38,24 +40,24 @@ export function revert(
     const settings = { clusterName, host, maxGrowthBytes: Infinity };
     const base = contextOf(given, settings, environment, problems, signal);
     const first = await new Gatekeeper(base).watch.look(signal);
-    // The storage stays with the service's secrets, which this process need not have.
-    const { secrets = [], rank = 0 } = first.records[0] ?? {};
-    const gate = new Gatekeeper({ ...base, secrets, rank });
+    // The storage stays with the service's secrets and environment, which this process may lack.
+    const { secrets, rank, platform, environmentId } = first.records[0] ?? recordIn(0, '{}');
+    const gate = new Gatekeeper({ ...base, secrets, rank, platform, environmentId });
     const { decision, look } = await gate.pass(petitionOf(gate, first, environment), signal);
     if (decision.type !== 'begin') throw inUseError(look!);
     const { epoch, clusterId, parent } = look!.records[0]!;
     const [newest] = look!.backups;
     // Later tokens must exceed those of the newest backup.
     const { term = 0, index = 0 } = newest ?? {};
-    const copy = (from: string, to: string): Promise<void> =>
-      base.storage.write(to, given.read(from, signal), signal, STALL_MS);
+    const copy = (from: AsyncIterable<Uint8Array>, to: string): Promise<void> =>
+      base.storage.write(to, from, signal, STALL_MS);
     gate.hold(look!, clusterId, signal);
     try {
       // Thinning would soon delete it.
       const isGivenUp = newest !== undefined && newest.name !== name;
       const former = isGivenUp ? yieldedName(epoch, parent || clusterId, index) : undefined;
-      if (former !== undefined) await copy(newest!.name, former);
-      await copy(name, backupName({ savedAt, epoch, term, index, isFinal: true }));
+      if (former !== undefined) await copy(given.read(newest!.name, signal), former);
+      await copy(read(), backupName({ savedAt, epoch, term, index, isFinal: true }));
       return former;
     } finally {
       gate.heartbeat.release();

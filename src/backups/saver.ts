@@ -96,7 +96,7 @@ export class Saver {
     const attempt = this.#attempt;
     return isDue({
       everyMs,
-      stateBytes: this.#source.registry.snapshotBytes,
+      stateBytes: this.#source.registry.liveSnapshotBytes,
       isUrgent,
       haveUsersChanged: this.#rightsAt !== this.#savedRightsAt,
       last: last && { bytes: last.bytes, ageMs: dateOf(this.#context) - last.savedAt },

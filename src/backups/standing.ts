@@ -3,18 +3,20 @@ import { isUnrelated, recoveryIn, replaces } from '../base/index.ts';
 import { wasBootstrappedBy, type NodeId } from '../node/index.ts';
 import type { LogPosition } from '../replica/index.ts';
 import type { BackupFile, Catalog } from './catalog.ts';
-import type { OwnerRecord } from './record.ts';
+import { ownerOf, type Owner, type OwnerRecord } from './record.ts';
 
 /** What a storage has shown at one look. */
 export interface Look extends Catalog {
-  /** The latest records, the highest first. */
+  /** The latest records, the highest first, and that of the newest backup. Epochs are unique. */
   readonly records: readonly OwnerRecord[];
   /** The name of the present text's marks, without their number. */
   readonly markPrefix: string;
-  /** How many marks the present text of the highest record has. */
+  /** How many marks the present text of the highest record has. A heartbeat resets it to 0. */
   readonly markCount: number;
   /** Whether that text had marks when this process first looked, as after its restart. */
   readonly wasMarked: boolean;
+  /** Whether a heartbeat, claim or backup has come since this process first looked. */
+  readonly hasChanged: boolean;
   /** For how long this process has seen that text with these marks, without a failed call. */
   readonly watchedMs: number;
 }
@@ -31,9 +33,9 @@ export function hasEnded({ records: [top], backups: [newest] }: Look): boolean {
   return newest?.isFinal === true && newest.epoch === top?.epoch;
 }
 
-/** Whether the highest epoch is a release command's: one process, whose disk ends with it. */
-export function isOfCommand({ records: [top] }: Look): boolean {
-  return top?.isEphemeral === true && top.members.length === 0;
+/** Returns who owns the highest epoch, if anybody does. */
+export function lastOwner({ records: [top] }: Look): Owner | undefined {
+  return top && ownerOf(top);
 }
 
 /** Returns the record of the log's epoch: the highest with its cluster, and no later term. */
@@ -42,7 +44,7 @@ export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord |
   const named = records.filter(({ clusterId }) => clusterId === log.clusterId);
   if (named.length > 0) return named.find(({ term }) => term <= log.term);
   return records.find(({ clusterId, replica, parent }) => {
-    if (clusterId !== '' || replica === '' || parent === log.clusterId) return false;
+    if (clusterId !== '' || parent === log.clusterId) return false;
     return replica === log.bootstrapper || wasBootstrappedBy(log.clusterId, [replica as NodeId]);
   });
 }
@@ -59,10 +61,15 @@ export function isOutdated(look: Look, log: Log): boolean {
   const owner = newestOwner(look);
   if (owner === undefined) return false;
   if (own !== undefined) return owner.epoch > own.epoch;
-  // A cluster that a person has restored or recovered has no record yet. A backup after the
-  // recovery shows that the majority was only cut off.
-  const recoveredAt = recoveryIn(log.clusterId).recovery?.date ?? Infinity;
-  return !replaces(log.clusterId, owner.clusterId) || look.backups[0]!.savedAt > recoveredAt;
+  // A cluster that a person has restored or recovered has no record yet.
+  return !replaces(log.clusterId, owner.clusterId) || hasLivingSource(look, log);
+}
+
+/** Whether the cluster from which this one descends has gone on, which makes this one a copy. */
+function hasLivingSource(look: Look, log: Log): boolean {
+  const { recovery } = recoveryIn(log.clusterId);
+  // A restored cluster is as old as its process. The survivor of a recovery is older.
+  return recovery === undefined ? look.hasChanged : look.backups[0]!.savedAt > recovery.date;
 }
 
 /** Whether the log has never had to do with the backups, as at a wrong address. */
@@ -95,9 +102,9 @@ export function isSavedFinally(look: Look, log: Log): boolean {
   return final !== undefined && (final.index >= log.index || final.term >= log.term);
 }
 
-/** Whether a new cluster would gain nothing from the log. */
+/** Whether a new cluster would gain nothing from a log that is not outdated. */
 export function addsNothing(look: Look, log: Log): boolean {
-  if (log.index === 0 || isOutdated(look, log) || isSavedFinally(look, log)) return true;
+  if (log.index === 0 || isSavedFinally(look, log)) return true;
   return newestOwner(look)?.clusterId === log.clusterId && look.backups[0]!.index >= log.index;
 }
 

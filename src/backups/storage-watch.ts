@@ -1,6 +1,6 @@
 /** Looks at a storage, and measures for how long its owner has been silent. */
 import { createHash } from 'node:crypto';
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, messageOf } from '../base/index.ts';
 import { KEEP_NEWEST, markPrefix, ownerName, type Catalog } from './catalog.ts';
 import { checkName, sleep, type BackupContext } from './context.ts';
 import { HEARTBEAT_MS, SAME_KEY_MS } from './heartbeat.ts';
@@ -53,7 +53,10 @@ export class StorageWatch {
     const isSameEpoch = epoch !== undefined && last?.records[0]?.epoch === epoch;
     if (isSameEpoch && last.markPrefix !== prefix) this.#heartbeatAtMs = askedAtMs;
     const wasMarked = last ? last.wasMarked && last.markPrefix === prefix : markCount > 0;
-    this.last = { ...catalog, records, markPrefix: prefix, markCount, wasMarked, watchedMs };
+    const found = { ...catalog, records, markPrefix: prefix, markCount, wasMarked, watchedMs };
+    const before = last ?? { ...found, hasChanged: false };
+    const isSame = before.markPrefix === prefix && newestName(before) === newestName(found);
+    this.last = { ...found, hasChanged: before.hasChanged || !isSame };
     return this.last;
   }
 
@@ -70,8 +73,12 @@ export class StorageWatch {
   #earlierRecords({ owners, backups }: Catalog, signal: AbortSignal): Promise<OwnerRecord[]> {
     const known = this.last?.records.slice(1) ?? [];
     const wanted = owners.filter((epoch, at) => at < KEEP_NEWEST || epoch === backups[0]?.epoch);
+    const read = (epoch: number): Promise<string> =>
+      this.#read(epoch, signal).catch((cause: unknown) => {
+        throw unreadableRecord(epoch, cause);
+      });
     const recordOf = async (epoch: number): Promise<OwnerRecord> =>
-      known.find((one) => one.epoch === epoch) ?? recordIn(epoch, await this.#read(epoch, signal));
+      known.find((one) => one.epoch === epoch) ?? recordIn(epoch, await read(epoch));
     return Promise.all(wanted.slice(1).map(recordOf));
   }
 
@@ -111,4 +118,14 @@ export class StorageWatch {
     const remedy = 'use one of the providers in docs/reference/backup-storage.md';
     throw new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
   }
+}
+
+function newestName({ backups }: Catalog): string | undefined {
+  return backups[0]?.name;
+}
+
+/** It does not count as damaged, since a passing failure would then make a disk seem outdated. */
+function unreadableRecord(epoch: number, cause: unknown): Error {
+  const remedy = 'If only that old record fails, as in an archive tier, restore or delete it';
+  return new Error(`cannot read ${ownerName(epoch)}: ${messageOf(cause)}. ${remedy}`, { cause });
 }

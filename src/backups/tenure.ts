@@ -139,7 +139,7 @@ export class Tenure {
     const other = `another cluster, last seen on ${look.records[0]?.host}`;
     this.#otherCluster = `${storage.address} belongs to ${other}`;
     const harm = 'the two share neither data nor locks, and this one saves no backups';
-    const isOutsider = reason === 'secret' || reason === 'development';
+    const isOutsider = reason === 'secret' || reason === 'environment' || reason === 'development';
     const remedy = isOutsider ? outsiderError('It', reason, look).message : TWO_CLUSTERS;
     report('own', new HoldfastError('wrong-cluster', `it belongs to ${other}: ${harm}. ${remedy}`));
   }

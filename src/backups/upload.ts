@@ -28,7 +28,7 @@ export async function upload(
 ): Promise<void> {
   const { environment, storage, clusterName, maxGrowthBytes } = context;
   const { revision, time, changedBytes } = registry.view;
-  const snapshot = registry.snapshotChunks();
+  const snapshot = registry.liveSnapshot();
   // Closing a generator that has not started would not release the snapshot.
   let next = snapshot.next();
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -46,7 +46,7 @@ export async function upload(
     }
   }
   const origin = { clusterName, ...position, revision, time, savedAt: dateOf(context) };
-  const stallMs = registry.snapshotBytes < MIB ? undefined : STALL_MS;
+  const stallMs = registry.liveSnapshotBytes < MIB ? undefined : STALL_MS;
   try {
     await storage.write(name, encodeBackup(origin, chunks()), signal, stallMs);
   } finally {

@@ -6,6 +6,8 @@ import { valueText } from './output.ts';
 
 export type ExportFormat = 'jsonl' | 'tsv' | 'csv' | 'spreadsheet';
 
+export type ExportedRecord = Pick<RegistryRecord, 'key' | 'keyBytes' | 'value' | 'ttlMs'>;
+
 /** A record in a form that contains only text and numbers. */
 interface Exported {
   readonly key: string;
@@ -15,7 +17,7 @@ interface Exported {
   readonly ttlMs?: number;
 }
 
-function exported({ keyBytes, value, ttlMs }: RegistryRecord): Exported {
+function exported({ keyBytes, value, ttlMs }: ExportedRecord): Exported {
   const keyText = valueText(keyBytes);
   const text = valueText(value);
   return {
@@ -39,7 +41,7 @@ export function exportHead(format: ExportFormat): string {
 /** A record with its line end, or undefined when this format cannot hold it. */
 export function exportLine(
   format: ExportFormat,
-  record: RegistryRecord,
+  record: ExportedRecord,
   isFirst = true,
 ): string | undefined {
   const fields = exported(record);

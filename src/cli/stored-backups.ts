@@ -1,69 +1,97 @@
-/** Automatic backups for the command snapshot. Only `revertTo` writes to a storage. */
-import { stat } from 'node:fs/promises';
-import { catalogOf, type BackupStorage, type Catalog } from '../backups/index.ts';
-import { HoldfastError, messageOf, NewerFormatError, oneLine } from '../base/index.ts';
-import { inspectBackup, type BackupReport, type BackupSource } from '../client/index.ts';
-import { checkBackupOptions } from '../embed/backup-options.ts';
+/** The backups that commands take. Only `revertTo` writes to a storage. */
+import { createReadStream } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createGzip } from 'node:zlib';
+import { HoldfastError } from '../base/index.ts';
+import { loadBackup } from '../client/backup/backup-file.ts';
+import { withSource } from '../client/backup/backup-source.ts';
+import { inspectBackup, type BackupReport } from '../client/index.ts';
+import { catalogAt, findBackup, readStored, type FoundBackup } from '../embed/find-backup.ts';
 import { revertBackups, storageAt } from '../embed/open-backups.ts';
+import { archiveOf, ETCD_SNAPSHOT_REMEDY, HEAD_BYTES, headOf } from '../protocol/index.ts';
+import { SnapshotImage } from '../server/index.ts';
+import { usageError } from './exit.ts';
+import { expandedPath } from './paths.ts';
+import { isStandard } from './standard-streams.ts';
 
-const STALL_MS = 30_000;
-
-export async function catalogAt(address: string): Promise<Catalog> {
-  checkBackupOptions({ backups: address });
-  const storage = await storageAt(address);
-  const files = await storage.list(AbortSignal.timeout(STALL_MS)).catch((cause: unknown) => {
-    const text = `cannot list the backups in ${storage.address}: ${messageOf(cause)}`;
-    throw new HoldfastError('invalid-argument', text, { cause });
-  });
-  return catalogOf(files);
+/** The backup to revert to, as its storage keeps it. */
+interface RevertSource {
+  readonly address: string;
+  readonly name: string | undefined;
+  readonly read: () => AsyncIterable<Uint8Array>;
 }
 
-/** Makes this file the newest backup. Resolves to its report, and the copy of the former one. */
+function defaultAddress(): string | undefined {
+  const address = process.env['HOLDFAST_BACKUPS']?.trim();
+  return address ? expandedPath('the address', address) : undefined;
+}
+
+export function addressOf(given: string | undefined): string {
+  const address = given ? expandedPath('the address', given) : defaultAddress();
+  if (address === undefined)
+    throw usageError('give the address of the backups, or set HOLDFAST_BACKUPS');
+  return address;
+}
+
+/** Like `findBackup`, but "-" is the standard input. */
+export async function backupNamed(given: string): Promise<FoundBackup> {
+  if (isStandard('stdin', given)) return { open: () => process.stdin };
+  return await findBackup(expandedPath('the backup', given), {
+    address: defaultAddress(),
+    log: (level, line) => process.stderr.write(`${level === 'warn' ? 'warning: ' : ''}${line}\n`),
+  });
+}
+
+/** Reads a whole backup into memory. */
+export async function imageOf(given: string): Promise<SnapshotImage> {
+  const image = new SnapshotImage();
+  await withSource((await backupNamed(given)).open(), async ({ isOfEtcd, bytes }) => {
+    if (isOfEtcd) throw new HoldfastError('invalid-argument', ETCD_SNAPSHOT_REMEDY);
+    await loadBackup(bytes, image);
+  });
+  return image;
+}
+
+/** Makes a backup the newest one. Resolves to its report, and the copy of the former one. */
 export async function revertTo(
-  address: string,
-  name: string,
+  given: string,
 ): Promise<{ readonly report: BackupReport; readonly former: string | undefined }> {
-  const { backups, yielded } = await catalogAt(address);
-  const storage = await storageAt(address);
-  if (![...backups, ...yielded].some((file) => file.name === name)) {
-    const remedy = '"holdfast snapshot list" shows their names';
-    throw new HoldfastError('invalid-argument', `${storage.address} has no such backup: ${remedy}`);
-  }
-  const report = await inspectBackup(read(storage, name));
-  const former = await revertBackups(storage, { ...report, name }, (line) =>
+  const { address, name, read } = await revertSource(await backupNamed(given));
+  const report = await inspectBackup(read());
+  const former = await revertBackups(await storageAt(address), { ...report, name, read }, (line) =>
     process.stderr.write(`${line}\n`),
   );
   return { report, former };
 }
 
-/** Resolves a file, ADDRESS/NAME, or ADDRESS: its newest good backup, with the check's report. */
-export async function findBackup(given: string): Promise<[BackupSource, BackupReport?]> {
-  const [, folder, file] = /^(s3:\/\/.+)\/([^/]+\.(?:hfb|gz))$/.exec(given) ?? [];
-  if (folder && file) return [read(await storageAt(folder), file)];
-  const isDirectory = (await stat(given).catch(() => undefined))?.isDirectory();
-  if (!isDirectory && !given.startsWith('s3://')) return [given];
-  const storage = await storageAt(given);
-  const { backups } = await catalogAt(given);
-  for (const { name } of backups) {
-    try {
-      const report = await inspectBackup(read(storage, name));
-      process.stderr.write(`using ${storage.address}/${name}\n`);
-      return [read(storage, name), report];
-    } catch (error) {
-      const { code, cause, message } = error as HoldfastError;
-      if (code !== 'corrupt-data' || cause instanceof NewerFormatError) throw error;
-      process.stderr.write(`warning: ${name} is damaged, and skipped: ${oneLine(message)}\n`);
-    }
-  }
-  const text = `${storage.address} has no good automatic backup: name a file, or another address`;
-  throw new HoldfastError(backups.length > 0 ? 'corrupt-data' : 'invalid-argument', text);
+/** An automatic backup reverts its own storage, and any other file that of HOLDFAST_BACKUPS. */
+async function revertSource(found: FoundBackup): Promise<RevertSource> {
+  if (found.stored === undefined) return await fileSource(found);
+  const { address, name } = found.stored;
+  const { backups, yielded, owners } = await catalogAt(address);
+  const isListed = [...backups, ...yielded].some((file) => file.name === name);
+  // A folder of downloads has such names too, but no owner.
+  const isDownload = owners.length === 0 && (defaultAddress() ?? address) !== address;
+  if (typeof found.open() === 'string' && (!isListed || isDownload)) return await fileSource(found);
+  if (!isListed) throw noSuchBackup(address);
+  const storage = await storageAt(address);
+  return { address, name, read: () => readStored(storage, name) };
 }
 
-async function* read(storage: BackupStorage, name: string): AsyncGenerator<Uint8Array> {
-  const stalled = new AbortController();
-  const timer = setTimeout(() => stalled.abort(), STALL_MS).unref();
-  for await (const chunk of storage.read(name, stalled.signal)) {
-    timer.refresh();
-    yield chunk;
-  }
+async function fileSource(found: FoundBackup): Promise<RevertSource> {
+  const file = found.open();
+  if (typeof file !== 'string') throw usageError('revert reads its backup twice: give it a file');
+  const handle = await open(file).catch(() => Promise.reject(noSuchBackup(dirname(file))));
+  const { buffer } = await handle.read(Buffer.alloc(HEAD_BYTES)).finally(() => handle.close());
+  const isGzip = archiveOf(headOf(buffer))?.name === 'gzip';
+  const read = (): AsyncIterable<Uint8Array> =>
+    isGzip ? createReadStream(file) : pipeline(createReadStream(file), createGzip(), () => {});
+  return { address: addressOf(undefined), name: undefined, read };
+}
+
+function noSuchBackup(address: string): HoldfastError {
+  const remedy = '"holdfast snapshot list" shows their names';
+  return new HoldfastError('invalid-argument', `${address} has no such backup: ${remedy}`);
 }

@@ -17,8 +17,8 @@ export interface AutoBackupOptions {
    */
   readonly backupInterval?: Duration | undefined;
   /**
-   * Lets this cluster take over backups whose secret is lost. The value is that secret's
-   * identifier, which the start's error prints.
+   * Lets this cluster take over the backups of a lost secret, or of another environment on its
+   * platform. The value is their identifier, which the start's error prints.
    */
   readonly adopts?: string | undefined;
 }

@@ -1,4 +1,5 @@
 /** Opens the HTTP servers that a node's options ask for. */
+import { messageOf } from '../base/index.ts';
 import type { ConnectionTracker, OpenPort } from '../connections/index.ts';
 import { hostOf, type HostAndPort } from '../wire/index.ts';
 import type {
@@ -74,10 +75,15 @@ export async function openHttpListener(
   connections.isBackground = options.isBackground === true;
   connections.onPortOpen = (opened) => addOwnAddresses(opened, options, log);
   const servers: HttpApiServer[] = [];
+  /** Brings a server that is created later to the present phase. */
+  let enterPhase: ((server: HttpApiServer) => void) | undefined;
+  const enter = (phase: (server: HttpApiServer) => void): void =>
+    servers.forEach((enterPhase = phase));
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await onDemand.http();
     const server = new http.HttpApiServer({ names, log, etcdVersion, ...more });
     servers.push(server);
+    enterPhase?.(server);
     return (socket, rejection) => {
       if (rejection === undefined) server.serve(socket);
       else http.rejectRequests(socket, rejection);
@@ -88,8 +94,11 @@ export async function openHttpListener(
   const hasSecret = options.secret !== undefined;
   // With a secret, `holdfast page` reads the page from the node's port.
   const isOnNodePort = binding.type === 'node' || (hasSecret && shown === 'page');
+  const isImplied = hasSecret && options.http === undefined;
   if (isOnNodePort) onHttp = await openServer({ shown, mounted });
-  else if (mounted !== undefined) onHttp = await openServer({ shown: 'etcd', mounted });
+  else if (mounted !== undefined)
+    onHttp = await openServer({ shown: isImplied ? 'page' : 'etcd', mounted });
+  else if (isImplied) onHttp = atFirstRequest(() => openServer({ shown: 'page' }), log);
   let port: OwnPort | undefined;
   if (binding.type === 'own') {
     const tls = (binding.tls ?? !hasSecret) ? options.tls : undefined;
@@ -103,9 +112,7 @@ export async function openHttpListener(
   return {
     connections,
     onHttp,
-    starting: (progress) => {
-      for (const server of servers) server.starting(progress);
-    },
+    starting: (progress) => enter((server) => server.starting(progress)),
     foundAddress: (...found) => {
       httpBinding(options.http, found[0]);
       checkExposure(listen || found[1]);
@@ -116,14 +123,26 @@ export async function openHttpListener(
       const { openPort } = await onDemand.http();
       return await openPort(where, options.tls, connections, (socket) => servers[0]!.serve(socket));
     },
-    started: (node) => {
-      for (const server of servers) server.started(node);
-    },
+    started: (node) => enter((server) => server.started(node)),
     close: () => {
       port?.close();
-      for (const server of servers) server.close();
+      enter((server) => server.close());
       connections.flushLog();
     },
+  };
+}
+
+/** Most services never show their page, so they do not load its code. */
+function atFirstRequest(open: () => Promise<HttpHandler>, log: NodeLogger['write']): HttpHandler {
+  let opened: Promise<HttpHandler> | undefined;
+  return (socket, rejection) => {
+    (opened ??= open()).then(
+      (handle) => socket.destroyed || handle(socket, rejection),
+      (error: unknown) => {
+        log('warn', `cannot load the live page: ${messageOf(error)}. Restart this process`);
+        socket.destroy();
+      },
+    );
   };
 }
 

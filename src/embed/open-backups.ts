@@ -1,16 +1,17 @@
 /** Opens the storage that the option `backups` names. */
+import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { loadSdk } from '../../adapters/s3/client.ts';
 import { S3Storage } from '../../adapters/s3/s3-storage.ts';
-import type { AutoBackups, BackupStorage, Reversion } from '../backups/index.ts';
+import type { AutoBackups, BackupSettings, BackupStorage, Reversion } from '../backups/index.ts';
 import { NodeLogger, systemEnvironment, type Environment } from '../node/index.ts';
 import { emptyRegistry } from '../server/index.ts';
 import type { ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { checkPath } from '../system/typed-path.ts';
 import { secretIdentifiers } from '../wire/index.ts';
 import { checkBackupOptions, type AutoBackupOptions } from './backup-options.ts';
+import { thisHost } from './host.ts';
 import { onDemand } from './on-demand.ts';
-import { signOfProduction } from './production.ts';
 
 /** Opens the storage at an address, without a request. */
 export async function storageAt(address: string): Promise<BackupStorage> {
@@ -48,10 +49,23 @@ export async function openBackups(
     host: hostname(),
     secrets: secretIdentifiers(options.secret),
     adopts: options.adopts,
-    rank: signOfProduction(process.env) === undefined ? Number(!hasDefaultData) : 2,
+    ...standingOfHost(hasDefaultData),
     everyMs,
     maxGrowthBytes,
     isCustom: typeof backups !== 'string',
   };
   return new AutoBackups(storage, settings, environment, () => emptyRegistry(node));
+}
+
+/** Returns what decides whose backups this process may take. */
+function standingOfHost(hasDefaultData: boolean): Partial<BackupSettings> {
+  const { isProduction, isSurelyProduction, deployedOn } = thisHost();
+  const { name: platform = '', environment } = deployedOn ?? {};
+  const environmentId = environment && createHash('sha256').update(environment).digest('hex');
+  return {
+    rank: isSurelyProduction ? 2 : Number(!hasDefaultData),
+    // A laptop may have a copy of the secret, but keeps its data in the project.
+    mayTakeAnyRank: isProduction && !hasDefaultData,
+    ...(environmentId && { platform, environmentId: environmentId.slice(0, 16) }),
+  };
 }

@@ -1,4 +1,4 @@
-/** The hosting platforms that a process can recognize, and what their deploys allow. */
+/** The hosting platforms that `host.ts` can recognize, and what their deploys allow. */
 import type { Variables } from '../settings/variable-names.ts';
 
 /**
@@ -18,8 +18,10 @@ export interface Platform {
   readonly local: LocalRule;
   /** Which variables a service needs there. */
   readonly remedy: string;
-  /** The variable with the seconds between the signal and the kill, if the default has none. */
-  readonly graceVariable?: string;
+  /** The seconds between the signal and the kill, and their variable, if the default has none. */
+  readonly grace?: { readonly variable: string; readonly seconds: number };
+  /** Differs between production and its previews, which get a copy of its variables. */
+  readonly environment?: string | undefined;
   /** The name at which a release command, which gets no volume, reaches the running instance. */
   readonly privateName?: string | undefined;
   /** Whether the variables show that this process is a release command, or a one-off command. */
@@ -32,6 +34,7 @@ export const AS_CLIENT: string =
 const ON_VOLUME =
   'A single instance with a volume can have HOLDFAST_DISCOVER=local instead, with HOLDFAST_DATA ' +
   'on that volume. Set the secret and the backups there too: they carry the data to later replicas';
+const RAILWAY_GRACE = 'RAILWAY_DEPLOYMENT_DRAINING_SECONDS';
 const FLY_SETTINGS = 'In fly.toml, set kill_timeout = 30 and auto_stop_machines = "off"';
 
 function asReplicas(name: string): string {
@@ -44,6 +47,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
   const railwayName = variables['RAILWAY_PRIVATE_DOMAIN'] || 'SERVICE.railway.internal';
   const privateSpaceName = variables['HEROKU_DNS_FORMATION_NAME'];
   const hasNoPort = ['worker', 'cron'].includes(variables['RENDER_SERVICE_TYPE'] ?? '');
+  const isPreview = variables['IS_PULL_REQUEST'] === 'true';
   return [
     {
       name: 'Amazon ECS',
@@ -67,13 +71,15 @@ function platformsFor(variables: Variables): readonly Platform[] {
         ? `Set HOLDFAST_ENDPOINTS to the replicas of a web or private service. ${ON_VOLUME}`
         : `${asReplicas(renderName)}. ${ON_VOLUME}`,
       privateName: hasNoPort ? undefined : renderName,
+      environment: isPreview ? variables['RENDER_SERVICE_ID'] : 'production',
     },
     {
       name: 'Railway',
       signs: ['RAILWAY_REPLICA_ID'],
       local: 'enforced-by-disk',
       remedy: `${asReplicas(railwayName)}. ${ON_VOLUME}`,
-      graceVariable: 'RAILWAY_DEPLOYMENT_DRAINING_SECONDS',
+      grace: { variable: RAILWAY_GRACE, seconds: Number(variables[RAILWAY_GRACE] ?? 0) },
+      environment: variables['RAILWAY_ENVIRONMENT_ID'],
       privateName: railwayName,
     },
     {
@@ -102,16 +108,4 @@ function platformsFor(variables: Variables): readonly Platform[] {
 
 export function platformOf(variables: Variables): Platform | undefined {
   return platformsFor(variables).find(({ signs }) => signs.some((one) => variables[one]));
-}
-
-/** Like `platformOf`, but undefined where the platform is only emulated. */
-export function deployedPlatform(variables: Variables): Platform | undefined {
-  return isEmulated(variables) ? undefined : platformOf(variables);
-}
-
-/** Whether a platform's tool runs the program on a laptop, with that platform's variables. */
-function isEmulated(variables: Variables): boolean {
-  const signs = ['AWS_SAM_LOCAL', 'IS_OFFLINE', 'IS_LOCAL', 'FUNCTIONS_EMULATOR', 'NETLIFY_DEV'];
-  if (signs.some((one) => variables[one])) return true;
-  return variables['VERCEL_REGION'] === 'dev1' || variables['NODE_ENV'] === 'development';
 }

@@ -19,7 +19,7 @@ export function endPreview(): void {
 
 /** Adds our variables from the files that `vite dev` reads, but keeps out of `process.env`. */
 export function withEnvFiles(variables: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  if (!isVite() || variables['NODE_ENV'] !== 'development') return variables;
+  if (!isVite()) return variables;
   const mode = /\s(?:--mode|-m)[ =](\S+)/.exec(process.argv.join(' '))?.[1] ?? 'development';
   const found = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`]
     .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())

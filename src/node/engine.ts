@@ -211,7 +211,8 @@ export class Engine {
     const { raft, peers, missingMembers, ownMembership, catchUp } = this;
     const { id } = this.context.runtime;
     const work = this.machines.work ?? catchUp.work;
-    return unavailableResult({ id, raft, peers, missingMembers, ownMembership, work }, outcome);
+    const view = { id, raft, peers, missingMembers, ownMembership, work };
+    return unavailableResult({ ...view, unhealthy: this.health.unhealthy }, outcome);
   }
 
   #createWriter(): DiskWriter {
@@ -311,6 +312,7 @@ export class Engine {
 
   #applied(entry: Entry, result: Uint8Array | HoldfastError, isLast: boolean): void {
     const isNote = this.notes.applied(entry);
+    if (isNote) this.downtime?.noted(entry);
     this.proposals.applied(entry.index, entry.term, result);
     // After a raise from a level without dates, a new schedule would otherwise begin in 1970.
     if (entry.type === 'membership' && this.leaderSide.isActive) this.#updateNote();
@@ -348,7 +350,7 @@ export class Engine {
   }
 
   #updateNote(): void {
-    this.notes.tick(this.clock.stamp(), this.clock.stalls);
+    this.notes.tick(this.clock.stamp(), this.clock.stalls, this.downtime?.clockLagMs ?? 0);
   }
 
   #createLeaderSide(stamp: () => number): LeaderSideRunner {

@@ -128,7 +128,8 @@ function startEngine(
   if (snapshot?.term === NO_TERM) progress.bootstrapRecord = snapshot;
   const start = { ...recovered, metadata: withoutAgreement(recovered.metadata) };
   const settings = raftOptions(options, storeId, isNew, peers);
-  const openingNote = notes && ((time: number): Uint8Array => noteAt(notes, raft, time));
+  const lagMs = (): number => progress.engine?.downtime?.clockLagMs ?? 0;
+  const openingNote = notes && ((time: number): Uint8Array => noteAt(notes, raft, time, lagMs()));
   const openingTime = (): number => progress.engine?.downtime?.openingTime() ?? 0;
   const raft: Raft = new Raft(
     { ...settings, openingTime, ...(openingNote && { openingNote }) },

@@ -19,6 +19,7 @@ import { withoutLogin } from './schema/codec/login.ts';
 import { writeQueryResponse } from './schema/codec/query-response.ts';
 import { limitsAt, limitsText, resolveLimits } from './schema/limits.ts';
 import type { QueryResponse } from './schema/query-types.ts';
+import { isReserved } from './schema/reserved-keys.ts';
 import { OpenSnapshots } from './snapshot/open-snapshots.ts';
 import { beginningAt } from './snapshot/seed.ts';
 import { drain, SnapshotReader } from './snapshot/snapshot-reader.ts';
@@ -92,6 +93,11 @@ export class RegistryStateMachine {
    */
   get snapshotBytes(): number {
     return this.#current.state.snapshotBytes;
+  }
+
+  /** The approximate size of `liveSnapshot`. */
+  get liveSnapshotBytes(): number {
+    return this.#current.state.liveSnapshotBytes;
   }
 
   /** Frees some compacted history. Applying a command does so too, but the log may be idle. */
@@ -172,6 +178,12 @@ export class RegistryStateMachine {
     return isOverdue && !machines.digests.diverged.has(REGISTRY);
   }
 
+  /** Counts the clients' keys whose TTL has ended at this cluster time. */
+  countOverdueAt(time: number): number {
+    const due = this.#current.state.store.expiry.allDue(time, Infinity) ?? [];
+    return due.filter(({ key }) => !isReserved(key)).length;
+  }
+
   /** See `StateMachine.levelRaised`. */
   levelRaised(level: number, { index, time }: RegistryContext): void {
     const state = this.#current.state;
@@ -242,6 +254,11 @@ export class RegistryStateMachine {
   /** The same as `snapshot`, for synchronous readers, which may keep the chunks. */
   snapshotChunks(): IterableIterator<Uint8Array> {
     return writeSnapshot(this.#snapshots.take(this.#current.state));
+  }
+
+  /** Like `snapshotChunks` without the history, which a seed drops. No node may resume from it. */
+  liveSnapshot(): IterableIterator<Uint8Array> {
+    return writeSnapshot(this.#snapshots.take(this.#current.state, false));
   }
 
   /**

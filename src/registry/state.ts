@@ -138,10 +138,14 @@ export class RegistryState {
    * The approximate size of a snapshot taken now, history included. It depends only on the state.
    */
   get snapshotBytes(): number {
-    const { store, compaction, machines, rights } = this;
+    const { store, compaction } = this;
     const changes = store.revision - compaction.compactRevision;
-    const ofKeys = store.liveBytes + compaction.historyBytes + RECORD_OVERHEAD_BYTES * changes;
-    return ofKeys + machines.bytes + rights.bytes;
+    return this.liveSnapshotBytes + compaction.historyBytes + RECORD_OVERHEAD_BYTES * changes;
+  }
+
+  /** The same without history. */
+  get liveSnapshotBytes(): number {
+    return this.store.liveBytes + this.machines.bytes + this.rights.bytes;
   }
 
   /** The approximate memory that the state takes; see `StateMachine.memory`. */

@@ -91,7 +91,7 @@ export interface StoredState {
 export interface ReplicaBackups {
   /** Whether the storage had a backup at the last look. */
   readonly hasBackup: boolean;
-  /** The highest record at the last look, unless 0.6.0 has written it, or it is a copy. */
+  /** The highest record at the last look, unless it is of 0.6.0, a copy or another environment. */
   readonly owner: { readonly clusterId: string; readonly members: readonly string[] } | undefined;
   /** False while this replica's node, whenever it leads, rejects writes until the gate agrees. */
   readonly isAdmitted: boolean;
@@ -116,6 +116,8 @@ export interface ReplicaBackups {
   newerThan(
     own: LogPosition | undefined,
   ): Promise<{ machine: Survivor['machine']; file: { readonly index: number } } | undefined>;
+  /** How long the lost cluster has been gone, if this replica's claim has won; otherwise 0. */
+  readonly goneMs: number;
   /** For this long, a leader saves each change at once. */
   hurry(forMs: number): void;
   /** Makes this replica's node reject writes whenever it leads, or sends it back to the gate. */

@@ -107,12 +107,13 @@ export class IdleStore {
     const membership = membershipsOf(recovered).at(-1);
     const hasLog = membership !== undefined && !isSeed(membership);
     const position = hasLog ? endOf(recovered, clusterId) : undefined;
+    const goneMs = owner.backups?.goneMs ?? 0;
     const backup = await owner.backups?.newerThan(position);
     const machine = backup?.machine ?? (await this.#load(membership, owner));
     const lastIndex = Math.max(recovered.lastIndex, backup?.file.index ?? 0);
     const { id, address, clusterName } = owner;
     const own = { id: id as NodeId, member: { address, storeId: recovered.storeId }, machine };
-    const old = { clusterName, clusterId, membership, lastIndex };
+    const old = { clusterName, clusterId, membership, lastIndex, goneMs };
     await beginSuccessor(this.#store, { ...own, ...old }, this.#environment);
   }
 

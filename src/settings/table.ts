@@ -137,7 +137,7 @@ const TABLE = {
     option: 'restore',
     alsoReadBy: ['local', 'replica'],
     flag: '--restore <file>',
-    help: 'backup from which a new cluster of replicas starts, instead of starting empty',
+    help: 'file or address of the backup from which a new cluster of replicas starts',
   },
   backups: {
     rule: 'text',
@@ -158,7 +158,7 @@ const TABLE = {
     option: 'adopts',
     alsoReadBy: ['local', 'replica'],
     flag: '--adopts <identifier>',
-    help: "take over backups whose secret is lost; the start's error prints the value",
+    help: 'take over the backups of a lost secret or another environment, as the error says',
   },
   store: {
     rule: 'store',

@@ -10,7 +10,7 @@ import {
 import { dataDirectoryError, namesIn } from '../log-store/directory.ts';
 import { markedKind } from '../log-store/store-directory.ts';
 import type { StoreLocation } from '../log-store/store-location.ts';
-import { lastRanElsewhere, namesOfTraces, onceRanElsewhere } from './instance-traces.ts';
+import { hasOddDates, hasOtherStore, namesOfTraces, ranWithoutStore } from './instance-traces.ts';
 import { readRecord, type KnownStore, type StoreRecord } from './store-record.ts';
 
 export interface DirectoryView {
@@ -26,6 +26,8 @@ export interface DirectoryView {
   readonly hadOtherStore: boolean;
   /** The names of the files which show that any node did; undefined if none do. */
   readonly traces: readonly string[] | undefined;
+  /** Whether the dates of the files suggest that any node did. */
+  readonly hasOddDates: boolean;
   readonly hasCustomFiles: boolean;
 }
 
@@ -44,12 +46,14 @@ export function viewDirectory(data: string, servedUntil?: number): DirectoryView
   const remembered = isUnrecorded ? UNRECORDED : recordedStore(record, inside);
   const isMissing = remembered?.path !== undefined && !exists(remembered);
   const isKnown = remembered !== undefined || record.kind !== undefined;
-  const hadOtherStore = !isKnown && lastRanElsewhere(data, inside, servedUntil);
+  const hadOtherStore = !isKnown && ranWithoutStore(data, inside, servedUntil);
   const hasTraces = isKnown
     ? remembered === undefined && record.hadTraces === true
-    : hadOtherStore || onceRanElsewhere(data, inside);
+    : hadOtherStore || hasOtherStore(data, inside);
   const traces = hasTraces ? namesOfTraces(data) : undefined;
-  return { data, record, inside, remembered, isMissing, hadOtherStore, traces, hasCustomFiles };
+  const found = { data, record, inside, remembered, isMissing, hadOtherStore, traces };
+  const isOdd = !isKnown && hasOddDates(data, inside, servedUntil);
+  return { ...found, hasOddDates: isOdd, hasCustomFiles };
 }
 
 function recordedStore(

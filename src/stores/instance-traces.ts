@@ -10,24 +10,33 @@ import type { StoreLocation } from '../log-store/store-location.ts';
 const MARGIN_MS = 5_000;
 const SQLITE_SUFFIX = /-acknowledged$/;
 
-/** Whether the last node of the directory ran on a store that is not among `inside`. */
-export function lastRanElsewhere(
+/** Whether a node has run on this directory, although it has no store. */
+export function ranWithoutStore(
   data: string,
   inside: readonly StoreLocation[],
   servedUntil: number | undefined,
 ): boolean {
-  if (servedUntil === undefined) return inside.length === 0 && otherStoresIn(data).length > 0;
-  const openAt = servedUntil - MARGIN_MS;
-  return inside.every(({ kind, path }) => kind === 'file' && lastUseOf(path) < openAt);
+  return inside.length === 0 && (servedUntil !== undefined || otherStoresIn(data).length > 0);
 }
 
-/** Whether an earlier node did. A script without the option may have made the file store since. */
-export function onceRanElsewhere(data: string, inside: readonly StoreLocation[]): boolean {
-  const [store] = inside;
-  if (store?.kind !== 'file' || store.path === data) return false;
-  const firstHeldAt = creationOf(join(data, SERVICE_FILES.holder));
-  const isLate = firstHeldAt > 0 && creationOf(store.path) > firstHeldAt + MARGIN_MS;
-  return isLate || otherStoresIn(data).length > 0;
+/** Whether another store lies beside the file store, which a script without the option may make. */
+export function hasOtherStore(data: string, [store]: readonly StoreLocation[]): boolean {
+  return store?.kind === 'file' && store.path !== data && otherStoresIn(data).length > 0;
+}
+
+/**
+ * Whether the file store seems to be younger than the holder's folder, or was not open while the
+ * last node ran. A copy of the directory can look the same, so this may only cause a warning.
+ */
+export function hasOddDates(
+  data: string,
+  [store]: readonly StoreLocation[],
+  servedUntil: number | undefined,
+): boolean {
+  if (store?.kind !== 'file') return false;
+  if (servedUntil !== undefined && lastUseOf(store.path) < servedUntil - MARGIN_MS) return true;
+  const firstHeldAt = store.path === data ? 0 : creationOf(join(data, SERVICE_FILES.holder));
+  return firstHeldAt > 0 && creationOf(store.path) > firstHeldAt + MARGIN_MS;
 }
 
 /** Returns the names in the directory without which it shows no trace. */

@@ -24,6 +24,7 @@ import {
   builtInStore,
   checkFunction,
   checkGiven,
+  datesWarning,
   firstUseNotice,
   lossWarning,
   planBuiltIn,
@@ -67,16 +68,24 @@ export class ServiceStore {
     await loadKind(location.kind);
   }
 
+  hasPendingMove(): boolean {
+    const option = this.#option;
+    if (typeof option !== 'string') return false;
+    return planBuiltIn(this.#view(), option, this.#startedAt).type === 'move';
+  }
+
   /** Reports a move that has to wait, since another process uses the store. */
   reportPendingMove(): void {
     const option = this.#option;
-    if (typeof option !== 'string') return;
-    if (planBuiltIn(this.#view(), option, this.#startedAt).type !== 'move') return;
+    if (typeof option !== 'string' || !this.hasPendingMove()) return;
     this.#log('info', `the data move to the ${option} store once the older processes have ended`);
   }
 
-  /** Resolves to the closed store to run a node on, after moving the data if necessary. */
-  async prepare(servedUntil?: number): Promise<LogStore> {
+  /**
+   * Resolves to the closed store to run a node on, after moving the data if necessary.
+   * @param mayMove false while a process runs that might be unable to open the named store
+   */
+  async prepare(servedUntil?: number, mayMove = true): Promise<LogStore> {
     const option = this.#option;
     await cleanUpAfterMove(this.#data);
     const view = this.#view(servedUntil);
@@ -86,7 +95,10 @@ export class ServiceStore {
       const store = storeOf(option, customFolder(this.#data));
       return await this.#adopt(view, store, { ...knownAs(store), isFromFunction: true }, hadData);
     }
-    if (typeof option !== 'object') return await this.#builtIn(view, option);
+    if (typeof option !== 'object') {
+      const waits = !mayMove && planBuiltIn(view, option, this.#startedAt).type === 'move';
+      return await this.#builtIn(view, waits ? undefined : option);
+    }
     const given = knownAs(option);
     const hasLeft = given.path !== undefined && isMovedLink(given.path);
     const successor = successorOf(view, given, hasLeft);
@@ -101,6 +113,7 @@ export class ServiceStore {
     await checkReadable(view);
     const store = await storeAt(location);
     if (warning !== undefined) this.#log('warn', warning);
+    if (view.hasOddDates) this.#log('warn', datesWarning(view));
     const notice = named && firstUseNotice(view, location);
     if (notice !== undefined) this.#log('info', notice);
     const { kind, path } = currentStore(view) ?? location;

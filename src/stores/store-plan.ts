@@ -145,6 +145,12 @@ export function lossWarning({ data, remembered: store }: DirectoryView, used: Kn
   return `${fact}. If they are elsewhere, stop it, and see ${MANUAL}`;
 }
 
+export function datesWarning({ data, inside }: DirectoryView): string {
+  const fact = `the dates of the files in ${data} suggest that it was copied, or had another store`;
+  const used = `This service has the data of ${describeStore(inside[0]!)}`;
+  return `${fact}. ${used}. If \`store\` was an instance with other data before, see ${MANUAL}`;
+}
+
 /**
  * Says with which data a name begins in a directory without a record. An instance may have left no
  * trace there, so only a person knows whether these are the right ones.

@@ -195,6 +195,21 @@ cases.set('[AUTO-2] Recreate under load loses no acknowledged write', async (t) 
   }
 });
 
+cases.set('[AUTO-25] the runbook gets deleted keys back', async (t) => {
+  const variables = { HOLDFAST_DISCOVER: await freeRange(), HOLDFAST_BACKUPS: 's3://bucket/keys' };
+  const replicas = await deploy(t, 'keys', 1, { ...variables, ...OFTEN });
+  const registry = await replicas.registry();
+  await registry.put('orders/7', 'paid');
+  await replicas.saved();
+  const [{ name }] = JSON.parse((await snapshot('list -w json', variables)).stdout);
+  await registry.delete('orders/7');
+  const { stdout } = await run(`bin/holdfast.js export orders/ --backup ${name}`, variables);
+  const importing = run('bin/holdfast.js import -', variables);
+  importing.child.stdin.end(stdout);
+  await importing;
+  assert.equal(await valueIn(registry, 'orders/7'), 'paid');
+});
+
 cases.set('[AUTO-2] scaling to zero one by one, and back', async (t) => {
   const variables = { HOLDFAST_DISCOVER: await freeRange(), HOLDFAST_HAND_OVER: '5s' };
   const replicas = await Promise.all([1, 2, 3].map(() => deploy(t, 'zero', 1, variables)));

@@ -2,11 +2,21 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
 import { CLI } from '../../jepsen-lite/real/process-cluster.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { untilWith } from '../support/until.ts';
@@ -72,4 +82,58 @@ test('[AUTO-13] the snapshot commands find the newest good backup of serve', asy
   await assert.rejects(run('snapshot list'), /set HOLDFAST_BACKUPS/);
   await assert.rejects(run('snapshot list absent'), /cannot list the backups/);
   await assert.rejects(run('snapshot status .'), /has no good automatic backup/);
+});
+
+test('[AUTO-25] export reads a backup in each form, and import takes its output', async () => {
+  await using node = await start('exported');
+  await node.registry.put('orders/7', 'paid', { ttl: '1h' });
+  await node.registry.put('orders/é', new Uint8Array([255]));
+  await node.registry.put('other', '');
+  await node.registry.lock('orders/lock');
+  const { appliedIndex } = node.status();
+  const newest = () =>
+    readdirSync(join(cwd, 'exported')).find((one) => one.endsWith(`-${appliedIndex}.hfb.gz`));
+  const name = await until('a backup', newest);
+  const at = `--endpoints ${node.address}`;
+  await run(`snapshot save monday.hfb ${at}`);
+  const withoutTtl = async (line: string) => {
+    const { stdout } = await run(line, { HOLDFAST_BACKUPS: 'exported' });
+    return stdout.replace(/"ttlMs":3\d{6}/, 'TTL');
+  };
+  const live = await withoutTtl(`export orders/ ${at}`);
+  assert.match(live, /^.*orders.7.*TTL.*\n.*base64.*\n$/);
+  for (const form of ['monday.hfb', name, 'exported', `exported/${name}`])
+    assert.equal(await withoutTtl(`export orders/ --backup ${form}`), live, form);
+  assert.equal(await withoutTtl('export --backup monday.hfb'), await withoutTtl(`export ${at}`));
+  assert.match(await withoutTtl(`snapshot status ${name}`), /keys: 3/);
+
+  await node.registry.delete('orders/7');
+  const importing = run(`import - ${at}`);
+  importing.child.stdin!.end((await run('export orders/ --backup monday.hfb')).stdout);
+  await importing;
+  assert.equal((await node.registry.get('orders/7'))?.text(), 'paid');
+  await assert.rejects(run('export --backup absent.hfb'), /cannot read the backup 'absent.hfb'/);
+});
+
+test('[AUTO-20] [AUTO-25] revert takes a file from elsewhere, plain or in gzip', async () => {
+  const backups = join(cwd, 'reverted');
+  const service = () =>
+    Holdfast.service('shop', { discover: 'local', data: join(cwd, 'shop'), backups, log() {} });
+  const old = service();
+  await old.start();
+  await old.registry.increment('count');
+  await run(`snapshot save first.hfb --endpoints ${old.status().node!.address}`);
+  await old.stop();
+  const download = join('downloads', '20300101T000000Z-1-1-1.hfb.gz');
+  mkdirSync(join(cwd, 'downloads'));
+  writeFileSync(join(cwd, download), gzipSync(readFileSync(join(cwd, 'first.hfb'))));
+  await assert.rejects(run('snapshot revert first.hfb'), /set HOLDFAST_BACKUPS/);
+  for (const file of ['first.hfb', download]) {
+    await run(`snapshot revert ${file}`, { HOLDFAST_BACKUPS: backups });
+    // A quicker start would count as a takeover, which does not look at the storage.
+    await sleep(500);
+    await using next = service();
+    await next.start();
+    assert.equal(await next.registry.increment('count'), 2, file);
+  }
 });

@@ -2,10 +2,13 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
+import { get as getWithTls } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { Holdfast } from '../../src/index.ts';
 import { freeAddresses, freePorts } from '../support/ports.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
@@ -128,4 +131,38 @@ test('[SECRET-9] `page` serves the live page to this machine, and to no other si
   node.kill('SIGKILL');
   await node.result;
   assert.equal(await statusWith({}), 502);
+});
+
+test('[SECRET-9] a service with a secret serves its page only to `page`', async (t) => {
+  const secret = readFileSync(file, 'utf8').trim();
+  for (const http of [undefined, false]) {
+    const data = join(folder, `service-${http}`);
+    const options = { discover: 'local', data, secret, ...(http === false && { http }) };
+    await using service = Holdfast.service('page', options);
+    await service.start();
+    await service.registry.put('k', 'private');
+    const { address } = service.status().node!;
+    const [port] = await freePorts(1);
+    const page = startCli([
+      'page',
+      '--port',
+      `${port}`,
+      '--secret-file',
+      file,
+      '--endpoints',
+      address,
+    ]);
+    t.after(() => page.kill('SIGKILL'));
+    await page.printed(/http:/);
+    const response = await fetch(`http://127.0.0.1:${port}/ui/key?key=k`);
+    assert.equal((await response.text()).includes('private'), http === undefined);
+    const url = `${address}/ui/key?key=k`;
+    const plain = await fetch(`http://${url}`).then((one) => one.text(), String);
+    const anonymous = await new Promise<string>((resolve) => {
+      const anyServer = { rejectUnauthorized: false };
+      const request = getWithTls(`https://${url}`, anyServer, (one) => resolve(text(one)));
+      request.on('error', (error) => resolve(error.message));
+    });
+    assert.doesNotMatch(plain + anonymous, /private/);
+  }
 });

@@ -1,6 +1,7 @@
 /** What a start says on each platform. `test:hosts` has real containers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { describeHost } from '../../src/embed/host.ts';
 import { checkDevelopment, checkLocal } from '../../src/embed/service/hosting.ts';
 import { releaseCommandOf } from '../../src/embed/service/release-command.ts';
 
@@ -24,7 +25,7 @@ test("[SERVICE-50] the start's error has the remedy of its platform", () => {
     [{ VERCEL_REGION: 'dev1' }, /=local/],
     [{ NODE_ENV: 'production' }, /=local, and HOLDFAST_DATA.*=dns/],
   ] as const) {
-    assert.throws(() => checkDevelopment(variables), remedy);
+    assert.throws(() => checkDevelopment(describeHost({ variables })), remedy);
   }
 });
 
@@ -61,7 +62,9 @@ test('[SERVICE-50] `local` is rejected where no deploy works, and warns where on
     [{ K_SERVICE: 'shop' }, true, ['rejected', 'a cache', 'rejected', 'a cache']],
     [{ K_SERVICE: 'shop', FUNCTIONS_EMULATOR: 'true' }, false, ['fine', 'fine', 'fine', 'fine']],
   ] as const) {
-    const found = places.map((one) => verdictOf(variables, { ...one, path: '/data', isContainer }));
+    const found = places.map((one) =>
+      verdictOf(describeHost({ variables }), { ...one, path: '/data', isContainer }),
+    );
     assert.deepEqual(found, expected, JSON.stringify(variables));
   }
 });
@@ -80,7 +83,7 @@ test('[SERVICE-51] only a command uses the instance with the volume, at its open
     [{ DYNO: 'web.1' }, open, false, undefined],
     [{}, open, false, undefined],
   ] as const) {
-    const found = releaseCommandOf(variables, options, isServer);
+    const found = releaseCommandOf(describeHost({ variables }), options, isServer);
     assert.equal(found && (found.endpoint ?? 'unreachable'), expected, JSON.stringify(variables));
   }
 });

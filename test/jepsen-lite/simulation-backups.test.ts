@@ -16,6 +16,7 @@ const SITUATIONS = [
   'secretRejected',
   'soleVoter',
   'shortGrace',
+  'copies',
 ];
 
 async function passes(seed: number): Promise<ReplicaRunResult> {
@@ -25,7 +26,7 @@ async function passes(seed: number): Promise<ReplicaRunResult> {
 }
 
 test('[KIT-431] [AUTO-8] each story passes, and a seed repeats its run', async () => {
-  const options = ['--backups', '--seeds', '1..19', '-w', 'json'];
+  const options = ['--backups', '--seeds', '1..21', '-w', 'json'];
   const { code, stdout } = await runJepsenLite('replicas', ...options);
   assert.equal(code, 0, stdout);
   const lines = stdout.trim().split('\n');
@@ -36,6 +37,14 @@ test('[KIT-431] [AUTO-8] each story passes, and a seed repeats its run', async (
 
 test('[AUTO-4] killed replicas return although a probe ends each start', async () => {
   assert.ok('startLimited' in (await passes(28)).situations);
+});
+
+test('[AUTO-26] a recovery counts the silence that it has waited', async () => {
+  const lines: string[] = [];
+  const scenario = { size: 3, isEphemeral: true, isInMemory: true };
+  const { violation } = await runBackups({ seed: 10, scenario, print: (line) => lines.push(line) });
+  assert.equal(violation, undefined);
+  assert.match(lines.join('\n'), /Locks and jobs wait 0 s for their former holders/);
 });
 
 const SEEDS = {

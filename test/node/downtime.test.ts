@@ -201,6 +201,43 @@ test('[SERVICE-31] one wrong clock of three changes no expiry', async () => {
   }
 });
 
+test('[SERVICE-31] a leader whose clock is behind shortens no TTL at a restart', async () => {
+  for (const slow of ALL) {
+    const service = new Service();
+    const start = () => ALL.forEach((name) => service.start([name], name === slow ? -HOUR_MS : 0));
+    start();
+    await service.put('long', 100_000);
+    await service.pass(2_000);
+    await service.crashAll(30_000);
+    start();
+    await service.cluster.leader();
+    await service.pass(500);
+    assert.deepEqual(await service.read(), ['long'], slow);
+  }
+});
+
+test('[SERVICE-31] dates follow clocks that are all set back', async () => {
+  const service = await started();
+  for (const { life } of service.cluster.running()) life.leap('wall', -HOUR_MS);
+  await service.pass(3_000);
+  await service.crashAll(30_000);
+  service.start(ALL, -HOUR_MS);
+  await service.cluster.leader();
+  await service.pass(500);
+  assert.deepEqual(await service.read(), ['long']);
+});
+
+test('[SERVICE-30] a start logs how many keys its downtime has expired', async () => {
+  const service = await started(true, ['a']);
+  await service.crashAll(HOUR_MS);
+  service.start(['a']);
+  await service.read();
+  assert.match(
+    service.cluster.world.lines.join('\n'),
+    /expired 2 of the keys: by the date, 60 min/,
+  );
+});
+
 test('[SERVICE-31] clocks that are set while the nodes run expire no key', async () => {
   const service = await started();
   await service.crashAll(0);

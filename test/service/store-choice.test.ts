@@ -206,12 +206,23 @@ test('[SWAP-4] a name fails if a node has run on a store that is not recorded', 
   await assert.rejects(shop.process('level').prepare(later), remedy);
   await assert.rejects(shop.process('level').prepare(Date.now()), remedy, 'a script ran last');
   await shop.process().prepare(later);
-  assert.match(shop.log(), /^warn: the last store of ROOT.data is missing/);
+  assert.match(shop.log(), /^warn: the dates of the files in ROOT.data suggest/);
   await assert.rejects(shop.process('level').prepare(later), /: holdfast-store.json, a.db\*$/);
   for (const name of readdirSync(shop.data).filter((one) => one !== 'holdfast-log'))
     renameSync(join(shop.data, name), join(shop.root, name));
   assert.equal((await shop.process('level').prepare()).kind, 'level');
   assert.match(shop.log(), /^info: .* begins with only the data in the file store ROOT.data/);
+});
+
+test('[SWAP-4] the dates of files cause a warning, and no error', async (t) => {
+  const shop = new Directory(t);
+  await shop.write();
+  rmSync(join(shop.data, 'holdfast-store.json'));
+  const later = Date.now() + 3_600_000;
+  await shop.process('level').check(later);
+  await shop.process('level').prepare(later);
+  assert.match(shop.log(), /^warn: the dates of the files in ROOT.data suggest/);
+  assert.equal(await shop.kindFor(shop.process()), 'level');
 });
 
 test('[SWAP-4] a script does not hide the traces of an instance from a later name', async (t) => {

@@ -66,6 +66,23 @@ test('[SWAP-2] a lock outlasts a move that takes longer than its TTL', async () 
   assert.match(next.output, /once the older processes.*copied [\d.]+ of.*moved.*has false 1/s);
 });
 
+test('[SWAP-2] the data stay while an older process runs, even a paused one', async () => {
+  await using project = new Project();
+  const old = await project.serve(2);
+  const holder = project.takeHolder(old);
+  const next = project.start(undefined, { HOLDFAST_STORE: 'sqlite' });
+  await project.untilWriting([next]);
+  old[0]!.kill('SIGSTOP');
+  holder.kill('SIGKILL');
+  await until('the takeover', () => project.holder()?.pid === next.pid);
+  old[0]!.kill('SIGCONT');
+  await project.untilWriting([next, ...old]);
+  assert.doesNotMatch(next.output, /moved the data/);
+  old[0]!.kill('SIGKILL');
+  await until('the move', () => next.output.includes('moved the data'));
+  await project.check([next]);
+});
+
 test('[SWAP-2] three replicas change their store in a rolling deploy under load', async () => {
   await using project = new Project();
   const endpoints = await freeAddresses(3);

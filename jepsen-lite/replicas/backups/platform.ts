@@ -14,6 +14,8 @@ export interface Platform {
   readonly hasSecret: boolean;
   /** Whether the replicas have the option `advertise`. */
   readonly isAdvertised: boolean;
+  /** Whether each group of replicas is an environment of its own. */
+  readonly hasPreviews?: boolean;
 }
 
 export function drawPlatform(seed: number): Platform {

@@ -4,6 +4,7 @@ import { BusyTrial } from '../busy/trial.ts';
 import { HAND_OVER_MS } from '../process.ts';
 import type { Peak, Scenario } from '../scenario.ts';
 import { disturbStorage, start } from './acts.ts';
+import { copies } from './copies.ts';
 import type { Platform } from './platform.ts';
 import { blueGreen, cutOff, newName, oldDisks, otherSecret, ownerReturns } from './rivals.ts';
 import type { BackupStage, Group } from './stage.ts';
@@ -42,8 +43,12 @@ const STORIES: readonly Story[] = [
   { run: newName, platform: { hasSecret: true } },
 ];
 
+/** It takes a turn of each other story in rotation, so that their seeds keep their runs. */
+const COPIES = { period: 21, story: { run: copies, platform: { hasPreviews: true } } };
+
 /** Consecutive seeds take turns. */
 export function storyOf(seed: number): Story {
+  if (seed % COPIES.period === 0) return COPIES.story;
   return STORIES[seed % STORIES.length]!;
 }
 

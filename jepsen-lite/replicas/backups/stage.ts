@@ -133,6 +133,7 @@ export class BackupStage {
     fleet.backups = {
       everyMs: this.everyMs,
       secrets: platform.hasSecret ? [SECRET] : [],
+      environment: platform.hasPreviews ? { platform: 'Railway', environmentId: fleet.letter } : {},
       isAdvertised: platform.isAdvertised,
       storageOf: (replica) => this.storage.clientOf(replica),
       hasFinalOf: (clusterId) => this.storage.hasFinalOf(clusterId),

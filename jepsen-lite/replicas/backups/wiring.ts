@@ -1,9 +1,14 @@
 /** Gives a simulated process the real `AutoBackups`. */
-import { AutoBackups, type BackupStorage } from '../../../src/backups/index.ts';
+import {
+  AutoBackups,
+  type BackupSettings,
+  type BackupStorage,
+} from '../../../src/backups/index.ts';
 import type { Environment } from '../../../src/node/index.ts';
 import type { RegistryStateMachine } from '../../../src/registry/index.ts';
 import { CLUSTER_NAME, registryApplication } from '../../simulation/application.ts';
 import type { Application } from '../../simulation/application.ts';
+import type { SimulatedProcess } from '../../simulation/process-clock.ts';
 import type { World } from '../../simulation/world.ts';
 import type { SimulatedReplica } from '../fleet-view.ts';
 import { PRIVATE } from './storage.ts';
@@ -15,6 +20,7 @@ export interface FleetBackups {
   /** The key identifiers of the secrets, and the option `adopts`. */
   readonly secrets: string[];
   readonly adopts?: string;
+  readonly environment: Pick<BackupSettings, 'platform' | 'environmentId'>;
   readonly isAdvertised: boolean;
   storageOf(replica: SimulatedReplica): BackupStorage;
   hasFinalOf(clusterId: string): boolean;
@@ -29,9 +35,10 @@ export function registryOf({ stateMachine }: Application): RegistryStateMachine 
 }
 
 export function backupsOf(
-  replica: SimulatedReplica,
+  replica: { readonly id: string; readonly incarnation: SimulatedProcess },
   fleet: FleetBackups,
   world: World,
+  storage: BackupStorage,
 ): AutoBackups {
   const { incarnation: own, id } = replica;
   // Promises wait for these timers, unlike for those of a node.
@@ -47,8 +54,13 @@ export function backupsOf(
   };
   const names = { clusterName: CLUSTER_NAME, host: `${PRIVATE}-${id}` };
   const { everyMs, secrets, adopts } = fleet;
-  const settings = { ...names, everyMs, secrets, adopts, maxGrowthBytes: Infinity };
-  return new AutoBackups(fleet.storageOf(replica), settings, environment, () =>
-    registryOf(registryApplication({})),
-  );
+  const settings = {
+    ...names,
+    ...fleet.environment,
+    everyMs,
+    secrets,
+    adopts,
+    maxGrowthBytes: Infinity,
+  };
+  return new AutoBackups(storage, settings, environment, () => registryOf(registryApplication({})));
 }

@@ -1,12 +1,11 @@
 /** The command export: prints many keys, for `import` or for a spreadsheet. */
 import type { Command } from 'commander';
-import { supports } from '../../base/index.ts';
-import type { ConnectOptions } from '../../client/index.ts';
+import { byteStringToBytes, supports, utf8ToByteString } from '../../base/index.ts';
 import { levelIn, newestStatus } from '../cluster-status.ts';
 import { withClient, type ClientContext } from '../context.ts';
 import { usageError } from '../exit.ts';
-import type { ExportFormat } from '../export-lines.ts';
-import { examples } from '../help.ts';
+import type { ExportedRecord, ExportFormat } from '../export-lines.ts';
+import { BACKUP_FORMS, examples } from '../help.ts';
 import { writeOut } from '../output.ts';
 
 const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv', 'spreadsheet'];
@@ -17,33 +16,47 @@ const OMITTED =
 /** At cluster level 1, keys of this form are lock queue entries, which `import` cannot put. */
 const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;
 
-/**
- * Returns a predicate for keys that are lock queue entries. It fetches the cluster level once, at
- * the first key that has their form.
- */
-function queueKeyTest(target: ConnectOptions): (key: string) => Promise<boolean> {
-  let level: number | undefined;
-  return async (key) => {
-    if (!LOCK_QUEUE_KEY.test(key)) return false;
-    level ??= levelIn(await newestStatus(target));
-    return !supports(level, 'reservedQueueKeys');
+/** The keys of a cluster or of a backup. */
+interface KeySource {
+  readonly records: AsyncIterable<ExportedRecord> | Iterable<ExportedRecord>;
+  readonly level: () => Promise<number>;
+}
+
+interface ExportFlags {
+  readonly format: string;
+  readonly backup?: string;
+}
+
+function clusterSource({ client, target }: ClientContext, prefix: string): KeySource {
+  return {
+    records: client.registry.records(prefix === '' ? {} : { prefix }),
+    level: async () => levelIn(await newestStatus(target)),
   };
 }
 
-async function writeExport(
-  { client, target }: ClientContext,
-  prefix: string,
-  format: ExportFormat,
-): Promise<number> {
+async function backupSource(backup: string, prefix: string): Promise<KeySource> {
+  const image = await (await import('../stored-backups.ts')).imageOf(backup);
+  function* records(): Generator<ExportedRecord> {
+    for (const { key, value, ttlMs } of image.keys(utf8ToByteString(prefix))) {
+      const keyBytes = byteStringToBytes(key);
+      yield { key: Buffer.from(keyBytes).toString(), keyBytes, value, ttlMs };
+    }
+  }
+  return { records: records(), level: async () => image.level };
+}
+
+async function writeExport(source: KeySource, format: ExportFormat): Promise<number> {
   // Imported lazily, since it loads the CSV parser, which other commands do not need.
   const { exportHead, exportLine } = await import('../export-lines.ts');
   let count = 0;
   let expiring = 0;
-  const range = prefix === '' ? {} : { prefix };
-  const isQueueEntry = queueKeyTest(target);
+  let level: number | undefined;
   await writeOut(exportHead(format));
-  for await (const record of client.registry.records(range)) {
-    if (await isQueueEntry(record.key)) continue;
+  for await (const record of source.records) {
+    if (LOCK_QUEUE_KEY.test(record.key)) {
+      level ??= await source.level();
+      if (!supports(level, 'reservedQueueKeys')) continue;
+    }
     const line = exportLine(format, record, count === 0);
     if (line === undefined) {
       throw usageError(`'${record.key}' does not fit in a TSV line: export with --format jsonl`);
@@ -64,6 +77,7 @@ export function addExportCommand(program: Command): void {
     .command('export [prefix]')
     .description('print every key in a format that `import` reads, as of one revision')
     .option('--format <format>', EXPORT_FORMATS.join(', '), 'jsonl')
+    .option('--backup <backup>', 'read the keys from a backup, without a cluster')
     .addHelpText(
       'after',
       `
@@ -75,19 +89,23 @@ Only keys are exported: no jobs, maps, tables, state machines, users, sessions o
 
 spreadsheet is CSV in which no cell becomes a formula: text such as =1+1 gets a leading apostrophe.
 Use it only to view the data: \`import\` does not remove the apostrophes.
+${BACKUP_FORMS}
 ${examples(
   'holdfast export config/ > config.jsonl',
   'holdfast export --format spreadsheet > all.csv',
+  'holdfast export orders/ --backup s3://bucket/shop | holdfast import -',
 )}`,
     )
-    .action(async (prefix: string | undefined, flags: { format: string }, command: Command) => {
+    .action(async (prefix: string = '', flags: ExportFlags, command: Command) => {
       const format = EXPORT_FORMATS.find((one) => one === flags.format);
       if (format === undefined) {
         throw usageError(`--format takes ${EXPORT_FORMATS.join(', ')}, not '${flags.format}'`);
       }
-      await withClient(command, async (context) => {
-        const count = await writeExport(context, prefix ?? '', format);
+      const write = async (source: KeySource): Promise<void> => {
+        const count = await writeExport(source, format);
         if (process.stderr.isTTY) process.stderr.write(`${count} keys${prefix ? '' : OMITTED}\n`);
-      });
+      };
+      if (flags.backup !== undefined) await write(await backupSource(flags.backup, prefix));
+      else await withClient(command, (context) => write(clusterSource(context, prefix)));
     });
 }

@@ -14,8 +14,8 @@ export function addPageCommand(program: Command): void {
     .addHelpText(
       'after',
       `
-The nodes must have HTTP turned on. Until you end the command, every user of this machine can use
-that port with your permissions.
+Until you end the command, every user of this machine can use that port with your permissions.
+Nodes whose option http turns HTTP or the page off do not serve it.
 ${examples('holdfast page --secret-file secret.txt --endpoints 10.0.0.1:7400')}`,
     )
     .action(async (flags: { readonly port: string }, command: Command) => {

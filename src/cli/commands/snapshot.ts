@@ -1,10 +1,9 @@
 /** The command snapshot: saves and checks backups, and restores them as a new cluster. */
 import type { Command } from 'commander';
 import { ageText, MIB, yieldedText } from '../../base/index.ts';
-import type { BackupReport, BackupSource, EtcdImport, RestoredBackup } from '../../index.ts';
+import type { BackupReport, EtcdImport, RestoredBackup } from '../../index.ts';
 import { globalFormat, withClient } from '../context.ts';
-import { usageError } from '../exit.ts';
-import { examples } from '../help.ts';
+import { BACKUP_FORMS, examples } from '../help.ts';
 import {
   printJson,
   printLine,
@@ -14,14 +13,9 @@ import {
   tableLines,
   writeOut,
 } from '../output.ts';
-import { expandedPath } from '../paths.ts';
 import { startProgress } from '../progress.ts';
 import { restoreInto, type RestoreFlags } from '../restore-directory.ts';
 import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
-
-const ADDRESS_HELP = `
-The address of automatic backups, a directory or s3://bucket/prefix, stands for its newest backup
-that passes the checks. ADDRESS/NAME is one of those that "snapshot list" shows.`;
 
 interface SaveFlags {
   readonly force?: boolean;
@@ -127,14 +121,15 @@ function addStatus(snapshot: Command): void {
 Reads the whole file and checks the checksums of its parts, the SHA-256 over everything, and the
 state itself. If the file is damaged, it prints the location and exits with 1. The file may be
 compressed with gzip.
-${ADDRESS_HELP}
+${BACKUP_FORMS}
 ${examples('holdfast snapshot status monday.hfb -w table')}`,
     )
     .action(async (file: string, _flags: object, command: Command) => {
       const format = globalFormat(command);
       const { inspectBackup } = await import('../../client/index.ts');
-      const [source, checked] = await sourceOf(file);
-      const report = checked ?? (await inspectBackup(source));
+      const { backupNamed } = await import('../stored-backups.ts');
+      const found = await backupNamed(file);
+      const report = found.report ?? (await inspectBackup(found.open()));
       if (format === 'json') printJson(reportJson(report));
       else if (format === 'table') printText(table(['field', 'value'], reportRows(report)));
       else for (const [name, value] of reportRows(report)) printLine(`${name}: ${value}`);
@@ -147,7 +142,8 @@ function addList(snapshot: Command): void {
     .description('list automatic backups, the newest first (default address: HOLDFAST_BACKUPS)')
     .addHelpText('after', examples('holdfast snapshot list s3://bucket/shop'))
     .action(async (given: string | undefined, _flags: object, command: Command) => {
-      const { catalogAt } = await import('../stored-backups.ts');
+      const { addressOf } = await import('../stored-backups.ts');
+      const { catalogAt } = await import('../../embed/find-backup.ts');
       const { backups: files, yielded } = await catalogAt(addressOf(given));
       for (const { name } of yielded) process.stderr.write(`warning: ${yieldedText(name)}\n`);
       const listed = files.map(({ name, savedAt, bytes, isFinal }) => {
@@ -170,14 +166,15 @@ function addRevert(snapshot: Command): void {
     .addHelpText(
       'after',
       `
-The backup is ADDRESS/NAME, or a name in HOLDFAST_BACKUPS. It is copied, and no file is deleted.
-At their next start, replicas and services give up the data on their disks.
+An automatic backup becomes the newest at its own address, and any other file in HOLDFAST_BACKUPS.
+It is copied, and no file is deleted. At their next start, replicas and services give up the data
+on their disks.
+${BACKUP_FORMS}
 ${examples('holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.hfb.gz')}`,
     )
     .action(async (given: string, _flags: object, command: Command) => {
-      const [, folder, name = ''] = /^(?:(.*)[/\\])?(.*)$/s.exec(given)!;
       const { revertTo } = await import('../stored-backups.ts');
-      const { report, former } = await revertTo(addressOf(folder), name);
+      const { report, former } = await revertTo(given);
       if (globalFormat(command) === 'json') return printJson({ ...reportJson(report), former });
       const date = new Date(report.savedAt).toISOString();
       printLine(`the next start begins from the state of ${date}, with ${report.keys} keys`);
@@ -185,17 +182,6 @@ ${examples('holdfast snapshot revert s3://bucket/shop/20300131T020000Z-4-17-52.h
       printLine(`to undo this, revert to ${former}`);
       printLine('delete that file once you no longer need it');
     });
-}
-
-function addressOf(given: string | undefined): string {
-  const address = given ?? process.env['HOLDFAST_BACKUPS']?.trim();
-  if (!address) throw usageError('give the address of the backups, or set HOLDFAST_BACKUPS');
-  return expandedPath('the address', address);
-}
-
-async function sourceOf(file: string): Promise<[BackupSource, BackupReport?]> {
-  if (isStandard('stdin', file)) return [process.stdin];
-  return await (await import('../stored-backups.ts')).findBackup(file);
 }
 
 function reportJson(report: BackupReport): Record<string, string | number> {
@@ -252,7 +238,7 @@ backup, so that none is ever issued twice.
 The file may also be a snapshot of etcd 3.4 to 3.6, from "etcdctl snapshot save". Keys keep their
 revisions and versions; leases, users and roles are restored too. etcd's password hashes cannot be
 used, so users log in by their certificates, or with the passwords in --passwords.
-${ADDRESS_HELP}
+${BACKUP_FORMS}
 ${examples(
   'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
   'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
@@ -262,7 +248,8 @@ ${examples(
     .configureHelp({ showGlobalOptions: false })
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const format = globalFormat(command);
-      const restored = await restoreInto((await sourceOf(file))[0], flags);
+      const { backupNamed } = await import('../stored-backups.ts');
+      const restored = await restoreInto((await backupNamed(file)).open(), flags);
       printResult(format, { ...restored, data: flags.data }, restoredLine(restored, flags));
       const needed = restored.etcd?.maxCommandBytes;
       if (needed === undefined) return;

@@ -22,6 +22,7 @@ import { Leaderships } from '../leaderships.ts';
 import { processMetrics } from '../process-metrics.ts';
 import { serveRegistry, type Listeners, type RegistryNodeSetup } from '../registry-node.ts';
 import type { ServedRegistry } from '../registry-node.ts';
+import { sourceOfRestore } from '../find-backup.ts';
 import { restoreForReplica } from '../restore.ts';
 import type { ResolvedDiscovery } from './options.ts';
 import { replicaMetrics } from './replica-metrics.ts';
@@ -320,7 +321,10 @@ export class ReplicaProcess {
       emptyRegistry({ ...this.resolved, machines: [] }).snapshot();
     const writers = {
       backup: () => listeners.backups?.writeSeed(store, id),
-      file: () => restoreForReplica({ file: discovery.restore!, store, id, clusterName, peers }),
+      file: async () => {
+        const file = await sourceOfRestore(discovery.restore!, environment);
+        await restoreForReplica({ file, store, id, clusterName, peers });
+      },
       empty: () => writeEmptySeed(store, this.resolved, emptyState(), environment),
     };
     return writeOrigin(this.#originFacts(), writers, environment);

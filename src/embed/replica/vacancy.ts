@@ -1,5 +1,6 @@
 /** When an address with a closed port counts as having no replica, with ephemeral stores. */
 import { isLocalhost, isLoopback, parseAddress, type HostAndPort } from '../../wire/index.ts';
+import { thisHost } from '../host.ts';
 
 export const VACANT_AFTER_MS = {
   /** No data can return. The wait lets replicas that start together find each other. */
@@ -18,7 +19,7 @@ export function vacantAfterMs(
   // Replicas that listen on loopback by mistake all find each other's ports closed.
   if (isOnLoopback(own.listen) && !isOnLoopback(parseAddress(own.address))) return undefined;
   if (storeKind === 'memory') return VACANT_AFTER_MS.memory;
-  return VACANT_AFTER_MS[process.env['KUBERNETES_SERVICE_HOST'] ? 'pod' : 'disk'];
+  return VACANT_AFTER_MS[thisHost().isPod ? 'pod' : 'disk'];
 }
 
 function isOnLoopback({ host }: HostAndPort): boolean {

@@ -1,8 +1,6 @@
 /** Decides at a start whether a service's variables can outlast the next deploy of its host. */
 import { HoldfastError } from '../../base/index.ts';
-import type { Variables } from '../../settings/variable-names.ts';
-import { deployedPlatform } from '../platforms.ts';
-import { signOfProduction } from '../production.ts';
+import type { Host } from '../host.ts';
 
 export const HOSTS = 'See docs/reference/hosts.md';
 const ANY_HOST =
@@ -24,13 +22,9 @@ export interface LocalPlace {
  * Call it if no variable or option chooses a mode.
  * @throws HoldfastError `invalid-argument` in production
  */
-export function checkDevelopment(variables: Variables): void {
-  // Docker Compose sets no variable of its own.
-  const hasSecret = variables['HOLDFAST_SECRET'] || variables['HOLDFAST_SECRET_FILE'];
-  const sign = signOfProduction(variables) ?? (hasSecret ? 'with a secret' : undefined);
-  if (sign === undefined) return;
-  const platform = deployedPlatform(variables);
-  const rule = `this process runs ${sign}, so set HOLDFAST_DISCOVER or HOLDFAST_ENDPOINTS`;
+export function checkDevelopment({ needsMode, deployedOn: platform }: Host): void {
+  if (needsMode === undefined) return;
+  const rule = `this process runs ${needsMode}, so set HOLDFAST_DISCOVER or HOLDFAST_ENDPOINTS`;
   const harm = `Otherwise each machine or container would ${SEPARATE}`;
   const remedy = platform?.remedy ?? ANY_HOST;
   throw new HoldfastError('invalid-argument', `${rule}. ${harm}. ${remedy}. ${HOSTS}`);
@@ -40,8 +34,7 @@ export function checkDevelopment(variables: Variables): void {
  * Returns a warning if the data or locks of one machine are at risk on this host.
  * @throws HoldfastError `invalid-argument` where the next deploy would wait forever for the backups
  */
-export function checkLocal(variables: Variables, place: LocalPlace): string | undefined {
-  const platform = deployedPlatform(variables);
+export function checkLocal({ deployedOn: platform }: Host, place: LocalPlace): string | undefined {
   const { path, lacksVolume, hasBackups, isContainer } = place;
   if (platform === undefined && !isContainer) return undefined;
   const { name, local, remedy = ANY_HOST } = platform ?? {};

@@ -10,8 +10,8 @@ import type { NodeLogger } from '../../node/index.ts';
 import { resolveOptions } from '../../server/lifecycle/server-options.ts';
 import { hostOf, isAnyInterface, parseAddress } from '../../wire/index.ts';
 import { containerLaunchers, lacksVolume } from '../container.ts';
+import { thisHost, type Host } from '../host.ts';
 import { nodeCode } from '../node-loader.ts';
-import { isBuiltNitro, signOfProduction } from '../production.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
@@ -23,7 +23,6 @@ import {
   unreachedError,
 } from './release-command.ts';
 import { describeData, locationLog, storeForChecks, usableStore } from './store-option.ts';
-import { isTest } from './variables.ts';
 
 const ID = 'local';
 export const ANY_PORT = '127.0.0.1:0';
@@ -37,13 +36,14 @@ export function asLocal(
   isServer: boolean,
 ): Backend {
   const { clusterName: name } = client;
-  const { path, create, ...setup } = setupOf(name, options);
+  const host = thisHost();
+  const { path, create, ...setup } = setupOf(name, options, host);
   const store = storeForChecks(options.store);
   const resolved = resolveOptions({ ...setup, store });
   const { createUntil } = resolveDiscovery({ discover: () => [], create, store });
-  const host = isTest(process.env) ? undefined : placeOf(path, options);
-  const command = host?.lacksVolume ? releaseCommandOf(process.env, options, isServer) : undefined;
-  const warning = host && !command ? checkLocal(process.env, host) : undefined;
+  const disk = host.isTest ? undefined : placeOf(path, options);
+  const command = disk?.lacksVolume ? releaseCommandOf(host, options, isServer) : undefined;
+  const warning = disk && !command ? checkLocal(host, disk) : undefined;
   if (warning !== undefined) log.write('warn', warning);
   const place = describeData(path, options.store);
   return {
@@ -61,18 +61,20 @@ export function asLocal(
       if (reached !== undefined) return reached;
       if (command && options.backups === undefined) log.write('warn', lostWritesWarning(command));
       const createFolder = (): void => {
-        if (options.data === undefined) createInProject(path, options, log);
+        if (options.data === undefined) createInProject(path, options, host, log);
       };
       createFolder();
       const { openLocal, ServiceStore } = await nodeCode.load();
       // The tests' directory must not remember the store of the development server.
-      const isBorrowed =
-        isTest(process.env) && store === options.store && options.data === undefined;
+      const isBorrowed = host.isTest && store === options.store && options.data === undefined;
+      const storeOption = await usableStore(options, log);
       const stores = isBorrowed
         ? asGiven(store)
-        : new ServiceStore(path, await usableStore(options, log), locationLog(options, log));
+        : new ServiceStore(path, storeOption, locationLog(options, log));
       const local = { path, createFolder, setup, stores, resolved, createUntil, client, log };
-      return await openLocal({ ...local, ifOwned: command && unreachedError(command) }, events);
+      const ifOwned = command && unreachedError(command);
+      const { isProduction } = host;
+      return await openLocal({ ...local, storeOption, isProduction, ifOwned }, events);
     },
   };
 }
@@ -88,12 +90,13 @@ function placeOf(path: string, { store, backups }: ServiceOptions): LocalPlace {
 }
 
 function asGiven(store: LogStore) {
-  return { check: async () => {}, reportPendingMove() {}, prepare: async () => store };
+  const withoutMoves = { reportPendingMove() {}, hasPendingMove: () => false };
+  return { ...withoutMoves, check: async () => {}, prepare: async () => store };
 }
 
-function setupOf(name: string, options: ServiceOptions) {
+function setupOf(name: string, options: ServiceOptions, { isTest }: Host) {
   // Test runners may load the development server's variables, but must not see its jobs.
-  const folder = isTest(process.env) ? `${name}.test` : name;
+  const folder = isTest ? `${name}.test` : name;
   const path =
     options.data === undefined ? join(projectData(process.argv[1]), folder) : resolve(options.data);
   const { listen = ANY_PORT, store, create = true } = options;
@@ -112,7 +115,12 @@ function reachableAt(listen: string): string {
   return `127.0.0.1:${parseAddress(listen).port}`;
 }
 
-function createInProject(path: string, { backups }: ServiceOptions, log: NodeLogger): void {
+function createInProject(
+  path: string,
+  { backups }: ServiceOptions,
+  host: Host,
+  log: NodeLogger,
+): void {
   const [isNew, ignores] = [!existsSync(path), join(path, '..', '.gitignore')];
   try {
     makeDirectory(path);
@@ -122,7 +130,7 @@ function createInProject(path: string, { backups }: ServiceOptions, log: NodeLog
     throw new HoldfastError('data-directory', text, { cause: error });
   }
   if (!isNew || backups !== undefined) return;
-  if (signOfProduction(process.env) === undefined && !isBuiltNitro()) return;
+  if (!host.isProduction && host.server !== 'nitro') return;
   const remedy = 'If a deploy replaces that folder, set HOLDFAST_DATA to one that stays';
   log.write('warn', `this service starts without data, in ${path}. ${remedy}`);
 }

@@ -1,10 +1,12 @@
 /** Gives a shared store its real lock, node and connections. */
 import type { AutoBackups } from '../../backups/index.ts';
-import { NEWEST_LEVEL, NO_HAND_OVER } from '../../base/index.ts';
+import { HoldfastError, NEWEST_LEVEL, NO_HAND_OVER, type StopPlan } from '../../base/index.ts';
 import { endpointsOf } from '../../client/connect.ts';
 import { ClusterPin } from '../../client/link/cluster-pin.ts';
 import { pause } from '../../client/time/waiting.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
+import { dataDirectoryError } from '../../log-store/directory.ts';
+import { isFull } from '../../log-store/errors.ts';
 import { readHolder, socketTo } from '../../log-store/lock/holder-file.ts';
 import { systemEnvironment, type Environment, type NodeLogger } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
@@ -12,10 +14,10 @@ import { emptyRegistry, replayingInto, type RunningServer } from '../../server/i
 import type { ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { ServiceStore } from '../../stores/service-store.ts';
 import { onAbort } from '../../system/index.ts';
+import { sourceOfRestore } from '../find-backup.ts';
 import { httpBinding } from '../http-options.ts';
 import { onDemand } from '../on-demand.ts';
 import { openBackups } from '../open-backups.ts';
-import { signOfProduction } from '../production.ts';
 import { startWithParts, type RegistryNodeSetup, type StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
@@ -24,10 +26,13 @@ import { backgroundEnvironment } from './lifetime.ts';
 import { openWithBackups } from './local-backups.ts';
 import { LocalStart } from './local-start.ts';
 import { notedRenewals, noteRenewal } from './renewal-notes.ts';
+import { RunningProcesses } from './running-processes.ts';
 import { openSharedStore, type SharedStoreHost, type StoreNode } from './shared-store.ts';
 import { markUnsaved, unmarkUnsaved } from './unsaved-data.ts';
 
 const EXPIRY = { polls: 400, pollMs: 5 };
+/** How often a holder checks whether the processes that hold up a move have ended. */
+const MOVE_POLL_MS = 1_000;
 const HANDSHAKE_MS = 8_000;
 const MIXED_BACKUPS =
   'only some processes of this service have `backups`, and none are saved while another holds ' +
@@ -37,7 +42,9 @@ interface Local {
   readonly path: string;
   /** Creates the default folder with its `.gitignore`, which a user may delete at any time. */
   readonly createFolder: () => void;
-  readonly stores: Pick<ServiceStore, 'check' | 'prepare' | 'reportPendingMove'>;
+  readonly stores: Pick<ServiceStore, 'check' | 'prepare' | 'reportPendingMove' | 'hasPendingMove'>;
+  readonly storeOption: unknown;
+  readonly isProduction: boolean;
   readonly setup: Omit<RegistryNodeSetup, 'store'> & {
     clusterName: string;
     listen: string;
@@ -53,6 +60,24 @@ interface Local {
 }
 
 export async function openLocal(local: Local, events: BackendEvents): Promise<OpenBackend> {
+  const processes = new RunningProcesses(local.path, local.storeOption);
+  const end = processes.join();
+  try {
+    const opened = await openShared(local, processes, events);
+    const { leave } = opened;
+    return Object.assign(opened, { leave: (plan: StopPlan) => leave(plan).finally(end) });
+  } catch (error) {
+    end();
+    const isBare = isFull(error) && !(error instanceof HoldfastError);
+    throw isBare ? dataDirectoryError(local.path, error) : error;
+  }
+}
+
+async function openShared(
+  local: Local,
+  processes: RunningProcesses,
+  events: BackendEvents,
+): Promise<OpenBackend> {
   const { path, setup, stores, resolved, client, log } = local;
   const environment = systemEnvironment(log, true);
   const service = { name: setup.clusterName, hasSecret: setup.secret !== undefined };
@@ -90,11 +115,13 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
       return open(holder.address, listener);
     },
     async startNode(signal) {
-      const store = await stores.prepare(lock.servedUntil());
+      const mayMove = !(await processes.hasOlder());
+      const servedUntil = lock.servedUntil();
+      const store = await stores.prepare(servedUntil, mayMove);
       const downtime = lock.downtime();
-      await start.prepare(store, downtime.ms, signal);
-      const localStage = signOfProduction(process.env) === undefined ? 'development' : 'production';
-      if (lock.followsKill && localStage === 'production') log.write('warn', NO_HAND_OVER);
+      await start.prepare(store, servedUntil === undefined ? Infinity : downtime.ms, signal);
+      const localStage = local.isProduction ? 'production' : 'development';
+      if (lock.followsKill && local.isProduction) log.write('warn', NO_HAND_OVER);
       lock.endDowntime();
       const hooks = { downtime, offlineRenewals, environment, localStage } as const;
       probes.abort();
@@ -103,6 +130,7 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
         { backups, log, hooks },
       );
       running = storeNode(node, server);
+      if (!mayMove && stores.hasPendingMove()) void stopForMove(running, processes);
       noteBackups(local);
       const { leases } = server.registry.leaderSide;
       lock.sessionsLeft = () => leases.lastLeft;
@@ -120,6 +148,15 @@ export async function openLocal(local: Local, events: BackendEvents): Promise<Op
     await serveProbes(local, probes.signal);
   }
   return opened;
+}
+
+/** Stops the node once the data may move. The next holder moves them. */
+async function stopForMove(node: StoreNode, processes: RunningProcesses): Promise<void> {
+  const stopped = new AbortController();
+  void node.stopped.then(() => stopped.abort());
+  do await pause(MOVE_POLL_MS, backgroundEnvironment, stopped.signal);
+  while (!stopped.signal.aborted && (await processes.hasOlder()));
+  await node.stop();
 }
 
 function noteBackups({ path, setup }: Local): void {
@@ -158,7 +195,9 @@ function startOf(
   const { restore, skipEntries } = setup;
   const newMachine = () => replayingInto(emptyRegistry(resolved), environment);
   const owner = { id, address, clusterName, place, skipEntries, backups, newMachine };
-  return new LocalStart({ ...owner, restore, createUntil, ifOwned, stopNode }, environment);
+  const openRestore = (given: string) => sourceOfRestore(given, environment);
+  const origin = { restore, openRestore, createUntil };
+  return new LocalStart({ ...owner, ...origin, ifOwned, stopNode }, environment);
 }
 
 /** See `SharedStoreHost.lacks`. */

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { AutoBackups } from '../../backups/index.ts';
 import { HoldfastError } from '../../base/index.ts';
+import type { BackupSource } from '../../client/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { Environment } from '../../node/index.ts';
 import { chooseOrigin, IdleStore, OWN_SEED_ADDRESS } from '../../replica/index.ts';
@@ -23,6 +24,8 @@ interface LocalOptions extends StoreOwner {
   readonly place: string;
   readonly backups: AutoBackups | undefined;
   readonly restore: string | undefined;
+  /** Opens the backup that `restore` names. By default that is a file. */
+  readonly openRestore?: (given: string) => Promise<BackupSource>;
   readonly createUntil: number;
   /** Set for a release command, which fails with it while a service owns the backups. */
   readonly ifOwned?: Error | undefined;
@@ -48,12 +51,13 @@ export class LocalStart {
 
   /**
    * Follows `create`, `backups` and `restore`.
-   * @param downtimeMs how long no node has run on the store
+   * @param downtimeMs how long no holder has run on the store; Infinity if none ever has
    */
   async prepare(store: LogStore, downtimeMs: number, signal: AbortSignal): Promise<void> {
     const { backups, restore, createUntil } = this.#options;
     const mayCreate = dateNow() < createUntil;
-    if (backups === undefined && restore === undefined && mayCreate) return;
+    const hasChoice = backups !== undefined || restore !== undefined || !mayCreate;
+    if (!hasChoice && downtimeMs < TAKEOVER_MS) return;
     const idle = new IdleStore(store, this.#environment);
     const ignoreAbort = onAbort(signal, () => backups?.close());
     try {
@@ -82,12 +86,32 @@ export class LocalStart {
     });
     if (stored === undefined) return 'data';
     if (stored.log === undefined) return 'nothing';
+    if (stored.id !== this.#options.id || stored.soleVoterUpTo === undefined) {
+      await this.#giveUpReplica(idle, stored.log);
+      return 'emptied';
+    }
     if (downtimeMs < TAKEOVER_MS && this.#options.backups?.isAdmitted === true) return 'data';
     const verdict = await this.#pass(stored.log, signal);
     if (verdict?.type !== 'yield') return 'data';
     await idle.edit(verdict, this.#options);
     await idle.empty();
     return 'emptied';
+  }
+
+  /** The node of one machine could never be elected on the store of a replica. */
+  async #giveUpReplica(idle: IdleStore, log: LogPosition): Promise<void> {
+    const { backups, place } = this.#options;
+    const fact = `${place} has the store of a replica`;
+    if ((await backups?.hasAllOf(log)) !== true) {
+      const rule = 'HOLDFAST_DISCOVER=local can go on from it only through a final backup';
+      const remedy =
+        'Start the replicas again with HOLDFAST_BACKUPS, stop all of them together, and then ' +
+        'start this process with the same backups. To go on without its latest writes, move the ' +
+        'folder away';
+      throw new HoldfastError('configuration-mismatch', `${fact}, and ${rule}. ${remedy}`);
+    }
+    this.#environment.log('warn', `${fact}. It is emptied, since the backups have all its writes`);
+    await idle.empty();
   }
 
   async #begin(store: LogStore, mayCreate: boolean, signal: AbortSignal): Promise<void> {
@@ -103,7 +127,10 @@ export class LocalStart {
     const peers = { [id]: OWN_SEED_ADDRESS };
     const writers = {
       backup: () => backups?.writeSeed(store, id),
-      file: () => restoreForReplica({ file: file!, store, id, clusterName, peers }),
+      file: async () => {
+        const source = (await this.#options.openRestore?.(file!)) ?? file!;
+        await restoreForReplica({ file: source, store, id, clusterName, peers });
+      },
       empty: () => undefined,
     };
     const hasBackup = backups?.hasBackup === true;

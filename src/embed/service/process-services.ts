@@ -4,7 +4,7 @@ import { HoldfastError } from '../../base/index.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { systemTimers } from '../../system/index.ts';
 import { copyProcessWarnings, loggingTo } from '../client-log.ts';
-import { signOfProduction } from '../production.ts';
+import { thisHost } from '../host.ts';
 import { addDrain, type Drain, type ShutdownHook } from '../shutdown/drains.ts';
 import { resolveShutdown } from '../shutdown/options.ts';
 import { Participant, type StartedNode } from '../shutdown/participant.ts';
@@ -19,7 +19,7 @@ import { closeEndedSessions, noteEndedSessions } from './ended-sessions.ts';
 import { Reloads, type Script } from './reloads.ts';
 import { Service, type ServiceHost } from './service.ts';
 import { locationLog } from './store-option.ts';
-import { isBuild, isTest, withVariables } from './variables.ts';
+import { withVariables } from './variables.ts';
 
 /** Other copies of the package read this, so a later release may only add members. */
 interface Entry {
@@ -71,8 +71,9 @@ function newEntry(name: string, options: ServiceOptions): Entry {
     processHost(name, options, log, () => service),
   );
   if (log.isRedirected) void service.stopped.then(copyProcessWarnings(log));
-  if (!isTest(process.env) && !isBuild(process.env)) warnIfNotStarted(service, log);
-  if (process.env['NODE_ENV'] !== 'development') return { service, options, log };
+  const { isTest, isBuild, isDevelopment } = thisHost();
+  if (!isTest && !isBuild) warnIfNotStarted(service, log);
+  if (!isDevelopment) return { service, options, log };
   const reloads = new Reloads((text) => log.write('warn', text));
   service.jobs.onDeclared = reloads.onDeclared;
   return { service, options, log, reloads };
@@ -98,10 +99,10 @@ function processHost(
     log,
     keepAlive: keeperOf(() => void service().stop()),
     backend() {
-      if (isBuild(process.env)) return undefined;
-      const chosen = withVariables(options, withEnvFiles(process.env), (text) =>
-        log.write('warn', text),
-      );
+      const { isBuild, isDevelopment } = thisHost();
+      if (isBuild) return undefined;
+      const variables = isDevelopment ? withEnvFiles(process.env) : process.env;
+      const chosen = withVariables(options, variables, (text) => log.write('warn', text));
       log.configure(chosen);
       const backend = backendOf(name, chosen, log, service().isServer);
       locationLog(chosen, log)('info', `${name} ${backend.description}`);
@@ -131,7 +132,7 @@ function processHost(
 function restartOf(service: Service, { mode, shared }: Backend): (() => void) | undefined {
   const { jobs, options, registry } = service;
   const hasOwnSignals = Object(options.shutdown).signals !== undefined;
-  if (mode === 'replica' || hasOwnSignals || signOfProduction(process.env)) return undefined;
+  if (mode === 'replica' || hasOwnSignals || thisHost().isProduction) return undefined;
   return () => {
     jobs.worker.returnRuns(RESTART_MS.drain, RESTART_MS.exit);
     if (shared === undefined) return;

@@ -6,10 +6,10 @@ import { HoldfastError } from '../../base/index.ts';
 import { endpointsOf } from '../../client/connect.ts';
 import { probe } from '../../client/link/probe.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
-import type { Variables } from '../../settings/variable-names.ts';
 import { formatAddress, parseAddress } from '../../wire/index.ts';
 import { isLocalOnly } from '../exposure.ts';
-import { AS_CLIENT, deployedPlatform } from '../platforms.ts';
+import type { Host } from '../host.ts';
+import { AS_CLIENT } from '../platforms.ts';
 import type { ServiceOptions } from './api.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { asClient } from './client-backend.ts';
@@ -29,11 +29,10 @@ export interface ReleaseCommand {
 
 /** Call it for a process whose data directory is on no volume. */
 export function releaseCommandOf(
-  variables: Variables,
+  { deployedOn: platform }: Host,
   { data, listen }: ServiceOptions,
   isServer: boolean,
 ): ReleaseCommand | undefined {
-  const platform = deployedPlatform(variables);
   const { privateName: host, isCommand } = platform ?? {};
   if (!(isCommand ?? (host !== undefined && data !== undefined && !isServer))) return undefined;
   const fact = 'this command has no volume, and does not reach the instance with the data';

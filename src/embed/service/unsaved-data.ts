@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { holderFolder } from '../../log-store/lock/holder-file.ts';
 import { containerLaunchers, volumes } from '../container.ts';
-import { platformOf } from '../platforms.ts';
+import { thisHost } from '../host.ts';
 
 const fileOf = (data: string): string => join(holderFolder(data), 'unsaved');
 
@@ -23,7 +23,7 @@ export function unmarkUnsaved(data: string): void {
  * @throws HoldfastError `configuration-mismatch`
  */
 export function checkNoneUnsaved(name: string): void {
-  if (platformOf(process.env) === undefined && containerLaunchers() === undefined) return;
+  if (thisHost().platform === undefined && containerLaunchers() === undefined) return;
   const data = volumes()
     .flatMap((volume) => [volume, ...foldersIn(volume)])
     .find((folder) => unlessDenied(() => readFileSync(fileOf(folder), 'utf8')) === name);

@@ -1,5 +1,4 @@
 /** Reads from the environment variables what a service's options leave open. */
-import { relative } from 'node:path';
 import { HoldfastError, parseAddresses, type LogLevel } from '../../base/index.ts';
 import type { StoreKind } from '../../log-store/data-directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
@@ -9,6 +8,7 @@ import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
 import type { Variables } from '../../settings/variable-names.ts';
 import { printToStderr } from '../../system/index.ts';
 import { secretFromVariables } from '../../wire/index.ts';
+import { thisHost } from '../host.ts';
 import type { ServiceOptions, ServiceStatus } from './api.ts';
 import { checkDevelopment } from './hosting.ts';
 import { describeInstance, type StoreChoice } from './store-option.ts';
@@ -34,7 +34,8 @@ export function withVariables(
   warnOfIgnoredVariables(variables, warn);
   const options = Object.fromEntries(Object.entries(given).filter(([, one]) => one !== undefined));
   const mode = modeOf(given, variables);
-  if (mode === undefined) checkDevelopment(variables);
+  const host = thisHost(variables);
+  if (mode === undefined) checkDevelopment(host);
   if (mode === 'client') options['endpoints'] ??= parseAddresses(variables['HOLDFAST_ENDPOINTS']!);
   if (mode !== 'replica') options['discover'] = 'local';
 
@@ -45,6 +46,8 @@ export function withVariables(
   const values = readVariables(open, variables, warn);
   Object.assign(options, optionsOf(values), values.data && { data: values.data });
 
+  // With a secret, a service without the option serves the page.
+  if (values['http-page'] === false) options['http'] ??= false;
   if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
   if (given.tls === undefined) {
     const file = values['secret-file'];
@@ -55,7 +58,7 @@ export function withVariables(
       options,
       storeOption(values.store, mode === 'replica' && !('data' in options), warn),
     );
-  if (mode !== 'client' && isTest(variables)) {
+  if (mode !== 'client' && host.isTest) {
     if (typeof given.store === 'object') warnOfTestStore(given.store, warn);
     else if (mode === undefined) options['data'] ??= temporaryFolder();
   }
@@ -91,17 +94,6 @@ function modeOf(
   const where = discover ?? (variables['HOLDFAST_DISCOVER']?.trim() || undefined);
   if (where === undefined) return undefined;
   return where === 'local' ? 'local' : 'replica';
-}
-
-/** Whether a framework runs the program's modules only to build them. */
-export function isBuild(variables: Variables): boolean {
-  return variables['NEXT_PHASE'] === 'phase-production-build' || !!variables['SVELTEKIT_FORK'];
-}
-
-/** Whether this process runs tests. Children of a test inherit the variable of `node --test`. */
-export function isTest(variables: Variables): boolean {
-  const isTestFile = /(\b|_)(test|spec)s?\b/.test(relative('.', process.argv[1] ?? '.'));
-  return variables['NODE_ENV'] === 'test' || (!!variables['NODE_TEST_CONTEXT'] && isTestFile);
 }
 
 function invalid(message: string): HoldfastError {

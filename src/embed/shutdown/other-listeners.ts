@@ -1,6 +1,5 @@
 /** Warns of other listeners of the shutdown's signals, which may end the process too early. */
-import { isBuiltNitro } from '../production.ts';
-import { isLocalPreview } from '../vite.ts';
+import { thisHost } from '../host.ts';
 import type { Participant } from './participant.ts';
 
 /** Matches the source text of the listeners that need no warning. */
@@ -19,7 +18,8 @@ const named = new WeakSet<object>();
 
 /** The development servers of Next.js and Vite exit at a signal, and have nothing to hand over. */
 function isDevelopment(): boolean {
-  return process.env['NODE_ENV'] === 'development' || isLocalPreview();
+  const host = thisHost();
+  return host.isDevelopment || host.server === 'local-preview';
 }
 
 /** Returns what the user can do about a listener that exits. */
@@ -27,7 +27,7 @@ function exitRemedy(): string {
   const remedy =
     'Close your server in node.onShutdown() and your databases in node.afterShutdown(), and ' +
     'leave the exit to Holdfast';
-  if (isBuiltNitro() && !process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'])
+  if (thisHost().server === 'nitro' && !process.env['NITRO_SHUTDOWN_NO_FORCE_EXIT'])
     return 'Start Nuxt with NITRO_SHUTDOWN_NO_FORCE_EXIT=1, which leaves the exit to Holdfast';
   if (process.env['NEXT_RUNTIME'] === undefined) return remedy;
   return `Start Next.js with NEXT_MANUAL_SIG_HANDLE=true, which .env sets too late. ${remedy}`;

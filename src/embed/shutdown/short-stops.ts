@@ -1,7 +1,7 @@
 /** Finds out at the start whether the host will kill this process without a shutdown. */
 import { relative } from 'node:path';
 import { containerLaunchers } from '../container.ts';
-import { platformOf } from '../platforms.ts';
+import { thisHost } from '../host.ts';
 import type { Participant } from './participant.ts';
 
 /** A stop saves its backup, and hands its role over, within this time. */
@@ -11,17 +11,18 @@ const HARM =
   'may be lost';
 
 export function warnOfShortStops({ settings, log }: Participant): void {
-  if (settings.isScript?.() === true || process.env['NODE_ENV'] === 'development') return;
+  const { isDevelopment, platform } = thisHost();
+  if (settings.isScript?.() === true || isDevelopment) return;
   const launcher = containerLaunchers()?.find(({ forwardsSignals }) => !forwardsSignals);
   if (launcher !== undefined) {
     const cause = `this container starts with \`${launcher.name}\`, which may not pass SIGTERM on`;
     const remedy = `Use ${dockerCommand()} in the Dockerfile, or \`exec node\` in a start command`;
     log.write('warn', `${cause}. A stop then ${HARM}. ${remedy}`);
   }
-  const { name, graceVariable } = platformOf(process.env) ?? {};
-  if (graceVariable && Number(process.env[graceVariable] ?? 0) < LEAST_GRACE_SECONDS) {
+  const { name, grace } = platform ?? {};
+  if (grace && grace.seconds < LEAST_GRACE_SECONDS) {
     const cause = `by default ${name} gives a process no time to stop`;
-    log.write('warn', `${cause}. A deploy then ${HARM}. Set ${graceVariable}=30`);
+    log.write('warn', `${cause}. A deploy then ${HARM}. Set ${grace.variable}=30`);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Makes cluster time count the time in which the nodes of a service did not run. */
-import { messageOf, MIB } from '../../base/index.ts';
+import { ageText, messageOf, MIB } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
-import type { LogIndex, Raft, Term } from '../../raft/index.ts';
+import type { Entry, LogIndex, Raft, Term } from '../../raft/index.ts';
 import type { CampaignPermit } from '../calls/campaign-permit.ts';
 import type { Peers } from '../members/peers.ts';
 import type { ClusterClock } from '../runtime/cluster-clock.ts';
@@ -56,7 +56,21 @@ export class Downtime {
   /** The least cluster time of a term that this node begins now. */
   openingTime(): number {
     if (!this.#needsDate || this.#found === undefined) return 0;
-    return this.#state.timeAt(this.#parts.peers.confirmedDate, this.#found.note);
+    return this.#state.timeAt(this.#parts.peers.dates.confirmed, this.#found.note);
+  }
+
+  /** A leader's note adds this to its date, since the next start counts by the same clocks. */
+  get clockLagMs(): number {
+    return this.#parts.peers.dates.lagMs;
+  }
+
+  /** Call it for each applied note. The first after the start ends the downtime. */
+  noted({ index, time }: Entry): void {
+    if (this.#phase !== 'restarted' || index <= this.#lastIndex) return;
+    const { keys, idleMs } = this.#state.overdueAt(time);
+    if (keys === 0) return;
+    const since = `by the date, ${ageText(idleMs)} have passed since the last write`;
+    this.#runtime.environment.log('info', `the downtime has expired ${keys} of the keys: ${since}`);
   }
 
   /**

@@ -52,6 +52,8 @@ export interface Survivor {
     intoSeed(index: number): AsyncIterable<Uint8Array>;
   };
   readonly lastIndex: number;
+  /** How long the cluster is known to have granted nothing. */
+  readonly goneMs?: number;
 }
 
 /**
@@ -66,7 +68,7 @@ export async function beginSuccessor(
   environment: Environment,
 ): Promise<void> {
   const date = environment.date?.() ?? 0;
-  const { revision, time, date: keptDate, holdMs } = machine.beginHold(0, date);
+  const { revision, time, date: keptDate, holdMs } = machine.beginHold(old.goneMs ?? 0, date);
   const recovery = { date, keptRevision: revision, keptDate };
   const highest = Math.max(revision, old.lastIndex);
   const index = Math.max(Math.floor(date * 1_000), highest + LOST_WRITES) as LogIndex;

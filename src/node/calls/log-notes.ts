@@ -41,11 +41,11 @@ export class LogNotes {
    * On the leader, appends a new note if the last one is outdated. After a stall (see
    * `ClusterClock.stalls`) it does so at once, or commands would get a date from before it.
    */
-  tick(time: number, stalls: number): void {
+  tick(time: number, stalls: number, lagMs = 0): void {
     const mayWrite = stalls !== this.#stalls || time >= this.#lastTime + MIN_GAP_MS;
     this.#stalls = stalls;
-    if (!mayWrite || this.#keeper?.isOutdated(time) !== true) return;
-    const note = noteAt(this.#keeper, this.#raft, time);
+    if (!mayWrite || this.#keeper?.isOutdated(time, lagMs) !== true) return;
+    const note = noteAt(this.#keeper, this.#raft, time, lagMs);
     if (note.length > 0 && this.#raft.mark(note, time)) this.#lastTime = time;
   }
 }
@@ -58,6 +58,9 @@ export function noteAt(
   keeper: LogNoteKeeper,
   { membership }: Pick<Raft, 'membership'>,
   time: number,
+  lagMs = 0,
 ): Uint8Array {
-  return supports(levelOf(membership), 'leaderNotes') ? encodeNote(keeper.write(time)) : NO_BYTES;
+  return supports(levelOf(membership), 'leaderNotes')
+    ? encodeNote(keeper.write(time, lagMs))
+    : NO_BYTES;
 }

@@ -14,6 +14,7 @@ import { KnownMembers } from './known-members.ts';
 import { KnownPositions } from './known-positions.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
 import { capped } from './heap-guard.ts';
+import { PeerDates } from './peer-dates.ts';
 import { PeerAddresses } from './peer-addresses.ts';
 
 /** Responses, and the one request that counts towards a quorum: that for a read index. */
@@ -57,8 +58,7 @@ export class Peers {
   readonly #isConnected = (id: NodeId): boolean => this.#connected.has(id);
   /** Each peer's memory budget for the state, as announced when it last connected. */
   readonly #budgets = new Map<NodeId, StateBudget>();
-  /** The offset of each connected peer's wall clock from this node's monotonic clock. */
-  readonly #dateOffsets = new Map<NodeId, number>();
+  readonly dates: PeerDates;
   #announced = '';
   /** The cluster id last announced to peers; undefined before the first time. */
   #announcedClusterId: string | undefined;
@@ -71,6 +71,7 @@ export class Peers {
   ) {
     this.slackMs = slackMs;
     this.#options = options;
+    this.dates = new PeerDates(options.environment);
     this.#self = self;
     this.#membership = membership;
     this.#addresses = new PeerAddresses(options.peers, options.environment);
@@ -146,15 +147,6 @@ export class Peers {
     return this.#promises.get(id);
   }
 
-  /** The latest date that most wall clocks have reached, of this node and its connected peers. */
-  get confirmedDate(): number {
-    const { environment } = this.#options;
-    const now = environment.now();
-    const others = Array.from(this.#dateOffsets.values(), (offset) => now + offset);
-    const dates = [environment.date?.() ?? 0, ...others].toSorted((a, b) => b - a);
-    return dates[majority(dates.length) - 1]!;
-  }
-
   get longestPromiseMs(): number {
     return Math.max(0, ...this.#promises.values());
   }
@@ -202,8 +194,7 @@ export class Peers {
     else this.#promises.set(peer.id, peer.start.promisedMs);
     if (peer.stateBudget === undefined) this.#budgets.delete(peer.id);
     else this.#budgets.set(peer.id, peer.stateBudget);
-    if (peer.date === undefined) this.#dateOffsets.delete(peer.id);
-    else this.#dateOffsets.set(peer.id, peer.date - this.#options.environment.now());
+    this.dates.reported(peer.id, peer.date);
     this.#noteAlive(peer);
     this.#heardAt ??= this.#options.environment.now();
     this.#addresses.seen(peer.id, peer.address);
@@ -237,7 +228,7 @@ export class Peers {
   lost(id: NodeId): void {
     this.#connected.delete(id);
     this.#heard.delete(id);
-    this.#dateOffsets.delete(id);
+    this.dates.reported(id, undefined);
     if (this.#connected.size === 0) this.#heardAt = undefined;
   }
 

@@ -19,6 +19,8 @@ interface NodeView {
    * The work that this node must finish before it can serve calls, as a phrase to follow its name.
    */
   readonly work: string | undefined;
+  /** Why this node does not campaign, such as a full disk. */
+  readonly unhealthy?: string | undefined;
 }
 
 /**
@@ -26,7 +28,7 @@ interface NodeView {
  * slow.
  */
 export function unavailableResult(
-  { id, raft, peers, missingMembers, ownMembership, work }: NodeView,
+  { id, raft, peers, missingMembers, ownMembership, work, unhealthy }: NodeView,
   outcome: Outcome,
 ): CallResult {
   const { leader, membership } = raft;
@@ -45,6 +47,9 @@ export function unavailableResult(
   }
   const fault = leader === undefined ? ownMembership.fault : undefined;
   if (fault !== undefined) return failure(fault.code, fault.reason, { outcome });
+  if (unhealthy !== undefined && voters.length === 1 && voters[0] === id) {
+    return failure('no-quorum', `${id} is the only voter, and ${unhealthy}`, { outcome });
+  }
   const joint =
     outgoing.length > 0 ? ', and during this membership change a majority of the old voters' : '';
   const emptied = voters.filter((voter) => peers.hasLostStore(voter));

@@ -84,10 +84,13 @@ export interface JoinedCluster {
  * outdated.
  */
 export interface LogNoteKeeper {
-  /** Returns the note for an entry of this cluster time. The note is valid from that entry on. */
-  write(time: number): Uint8Array;
+  /**
+   * Returns the note for an entry of this cluster time. The note is valid from that entry on.
+   * @param lagMs how far this node's wall clock is behind those of most nodes
+   */
+  write(time: number, lagMs?: number): Uint8Array;
   /** Whether the last note is outdated at this cluster time. */
-  isOutdated(time: number): boolean;
+  isOutdated(time: number, lagMs?: number): boolean;
   /**
    * Called when an entry with a note is applied: at the same log index on every replica, and before
    * a snapshot is taken there.

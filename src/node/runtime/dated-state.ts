@@ -7,6 +7,8 @@ export interface DatedState {
   timeAt(date: number, note: Uint8Array | undefined): number;
   /** Whether reads may still show something that a command of this cluster time would expire. */
   hasOverdueAt(time: number): boolean;
+  /** Counts the keys that such a command would expire, and the time since the last command. */
+  overdueAt(time: number): { readonly keys: number; readonly idleMs: number };
   /** Gets the cluster time at each tick, since the log of an idle follower does not show it. */
   timeReached(time: number): void;
   /** Reports that cluster time has skipped `ms` up to `until`, in which this node was frozen. */

@@ -11,12 +11,12 @@ const MAX_OPEN = 4;
 export class OpenSnapshots {
   #views: SnapshotView[] = [];
 
-  take(state: RegistryState): SnapshotView {
+  take(state: RegistryState, hasHistory = true): SnapshotView {
     this.#views = this.#views.filter((one) => one.open);
     if (this.#views.length >= MAX_OPEN) {
       this.#views[0]!.close(`${MAX_OPEN} newer snapshots were begun before it was read to its end`);
     }
-    const view = new SnapshotView(state);
+    const view = new SnapshotView(state, hasHistory);
     this.#views.push(view);
     return view;
   }

@@ -10,7 +10,7 @@
  * cluster issued them again, a resource could accept an old lock holder as the new one, and a watch
  * could resume in a history that it never saw.
  */
-import { finish, supports } from '../../base/index.ts';
+import { finish, prefixEnd, supports } from '../../base/index.ts';
 import { liveWithin } from '../commands/live-keys.ts';
 import { expireSessions } from '../commands/sessions.ts';
 import { recordLevel } from '../level-upgrade.ts';
@@ -28,7 +28,7 @@ import type {
   RegistrySeed,
   SnapshotSummary,
 } from '../schema/snapshot-types.ts';
-import { NO_SESSION, type Revision } from '../schema/basics.ts';
+import { NO_SESSION, type ByteString, type Revision } from '../schema/basics.ts';
 
 /** Reads a snapshot, to describe its contents or to make a seed of it. */
 export class SnapshotImage implements ReadSnapshot {
@@ -62,6 +62,22 @@ export class SnapshotImage implements ReadSnapshot {
   finish(): SnapshotSummary {
     this.#state = this.#reader.finish();
     return summaryOf(this.#state);
+  }
+
+  /** The cluster level of a finished image. */
+  get level(): number {
+    return this.#state!.level;
+  }
+
+  /** Yields the clients' keys with a prefix from a finished image, with their remaining TTLs. */
+  *keys(prefix: ByteString): Generator<{ key: ByteString; value: Uint8Array; ttlMs?: number }> {
+    const { store } = this.#state!;
+    const range = { start: prefix, end: prefix === '' ? undefined : prefixEnd(prefix) };
+    for (const { key, latest } of finish(liveWithin(store, range))) {
+      if (isReserved(key) || store.isDue(latest)) continue;
+      const { value, expiresAt } = latest;
+      yield { key, value, ...(expiresAt !== undefined && { ttlMs: expiresAt - store.time }) };
+    }
   }
 
   /** Makes the seed; see `ReadSnapshot.seed`. This consumes the image, so call it only once. */

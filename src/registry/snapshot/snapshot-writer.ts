@@ -77,10 +77,11 @@ export class SnapshotView {
   /** Why the view can no longer be read; undefined while it is open. */
   #closed: string | undefined;
 
-  constructor(state: RegistryState) {
+  /** @param hasHistory false gives the state as if it had just been compacted */
+  constructor(state: RegistryState, hasHistory = true) {
     this.state = state;
     this.revision = state.store.revision;
-    this.compactRevision = state.compaction.compactRevision;
+    this.compactRevision = hasHistory ? state.compaction.compactRevision : this.revision;
     this.compaction = captureCompaction(state.compaction);
     this.time = state.store.time;
     this.limits = state.limits;

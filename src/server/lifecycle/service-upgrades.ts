@@ -21,10 +21,10 @@ export function serviceUpgrades(
   registry: RegistryStateMachine,
   { stage, levelDelayMs, sharers }: UpgradeOptions,
 ): ServiceUpgrades {
-  const keepsRollback = stage === 'production';
   return {
-    keepsRollback,
-    unusedLevelMs: levelDelayMs ?? (keepsRollback ? DAY_MS : 0),
+    keepsRollback: stage === 'production',
+    // The stage is a guess, and a raise is permanent. A call that needs the level still raises it.
+    unusedLevelMs: levelDelayMs ?? DAY_MS,
     stateLevel: () => registry.view.level,
     unmetNeeds: (command, level) => registry.leaderSide.unmetNeeds(command, level),
     olderProcess: () => sharers?.older,

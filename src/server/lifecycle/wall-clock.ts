@@ -54,21 +54,21 @@ export class WallClock implements LogNoteKeeper {
     return last === undefined ? now : Math.max(now, Math.floor(this.#date()) - last.origin);
   }
 
-  write(time: number): Uint8Array {
-    return new ByteWriter().varint(this.#originAt(time)).finish().slice();
+  write(time: number, lagMs = 0): Uint8Array {
+    return new ByteWriter().varint(this.#originAt(time, lagMs)).finish().slice();
   }
 
-  isOutdated(time: number): boolean {
+  isOutdated(time: number, lagMs = 0): boolean {
     const last = this.#registry.dates.spans.at(-1);
-    return last === undefined || Math.abs(this.#originAt(time) - last.origin) > OUTDATED_MS;
+    return last === undefined || Math.abs(this.#originAt(time, lagMs) - last.origin) > OUTDATED_MS;
   }
 
   read(note: Uint8Array, time: number): void {
     this.#registry.dates.note({ from: time, origin: originIn(note) });
   }
 
-  #originAt(time: number): number {
-    return Math.max(0, Math.floor(this.#date() - time));
+  #originAt(time: number, lagMs: number): number {
+    return Math.max(0, Math.floor(this.#date() + lagMs - time));
   }
 }
 
@@ -85,6 +85,10 @@ export function datedState(registry: RegistryStateMachine): DatedState {
     timeAt: (date, note) =>
       note === undefined ? registry.dates.timeAt(date) : Math.floor(date) - originIn(note),
     hasOverdueAt: (time) => registry.hasOverdueAt(time),
+    overdueAt: (time) => ({
+      keys: registry.countOverdueAt(time),
+      idleMs: time - registry.view.time,
+    }),
     timeReached: (time) => registry.timeReached(time),
     froze: (ms, until) => registry.leaderSide.leases.froze(ms, until),
   };

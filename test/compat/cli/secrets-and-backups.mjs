@@ -37,6 +37,7 @@ await check('snapshot list, status and restore with the address of backups', asy
   const [{ name }] = json('snapshot list', await holdfast('snapshot list backups -w json'));
   match(name, /-final\.hfb\.gz$/);
   equal(JSON.parse(await holdfast(`snapshot status backups/${name} -w json`)).keys, 1);
+  equal(typeof JSON.parse(await holdfast('export --backup backups')).key, 'string');
   const place = `--id r --peers r=${peers.b} --data restored`;
   equal(JSON.parse(await holdfast(`snapshot restore backups ${place} -w json`)).keys, 1);
 });

@@ -1,9 +1,8 @@
 /** Short programs change their store or use a new call after the upgrade, and are rolled back. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { rmSync, statSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { gte } from 'semver';
@@ -58,10 +57,8 @@ function stepMakers({ to, directory }: EmbeddedUpgradeOptions) {
 
 /** A release that reads no record of the store has all data after a swap, or fails. */
 function stepsWithoutRecord(options: EmbeddedUpgradeOptions): NamedStep[] {
-  const { from, to, directory } = options;
+  const { from, to } = options;
   const { step, use } = stepMakers(options);
-  const hasCreationDates = statSync(directory).birthtimeMs > 0;
-  const aged = sleep(12_000);
   return [
     step(from, 'script', HIDDEN, '1'),
 
@@ -87,9 +84,7 @@ function stepsWithoutRecord(options: EmbeddedUpgradeOptions): NamedStep[] {
     step(from, 'inside', INSIDE, 'data-directory'),
     step(to, 'inside', INSIDE, '3'),
 
-    ['the directory is older than its next store', () => aged],
     step(from, 'script', 'undefined', '1'),
-    ...(hasCreationDates ? [step(to, 'script', "'level'", 'configuration-mismatch')] : []),
     step(to, 'script', HIDDEN, '2'),
     step(to, 'script', "'level'", '3'),
   ];

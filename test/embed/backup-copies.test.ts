@@ -1,0 +1,119 @@
+/** Previews, restored copies and stores of another kind of process, beside a storage of backups. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { describe, test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { FileLogStore, Holdfast, restoreBackup, type ServiceOptions } from '../../src/index.ts';
+import { freeRange } from '../support/ports.ts';
+import { site, until } from './backup-site.ts';
+
+const ENTRY = new URL('../../src/index.js', import.meta.url).href;
+const SECRET = '3f9a1c7e5b2d8f406a1e9c3b7d5f2a80';
+const COUNT = `import('${ENTRY}').then(async ({ Holdfast }) => {
+  const node = Holdfast.service('shop', { registry: { requestTimeout: '1m' } });
+  await node.start();
+  console.log(await node.registry.increment('count'));
+  await node.stop();
+})`;
+
+function programs(t: TestContext) {
+  const own = site(t);
+  const count = async (variables: object) => {
+    const shared = { HOLDFAST_DISCOVER: 'local', HOLDFAST_SECRET: SECRET };
+    const env = { ...shared, HOLDFAST_BACKUPS: own.common.backups, ...variables };
+    const options = { cwd: own.root, env, timeout: 90_000 };
+    return Number((await promisify(execFile)(process.execPath, ['-e', COUNT], options)).stdout);
+  };
+  const service = (name: string, folder: string, more: ServiceOptions = {}) => {
+    const data = join(own.root, folder);
+    return Holdfast.service(name, { ...own.common, discover: 'local', data, ...more });
+  };
+  return { ...own, count, service };
+}
+
+const railway = (id: string) => ({
+  RAILWAY_REPLICA_ID: id,
+  RAILWAY_ENVIRONMENT_ID: id,
+  HOLDFAST_DATA: id,
+});
+
+describe('beside the backups of a service', { concurrency: true }, () => {
+  test('[AUTO-22] a preview fails in the gap of a deploy, and a move adopts', async (t) => {
+    const { count } = programs(t);
+    await count(railway('production'));
+    const error = await count(railway('preview')).catch((thrown) => thrown);
+    const [, HOLDFAST_ADOPTS] = /another environment on Railway.*ADOPTS=(\w+)/.exec(error.message)!;
+    assert.equal(await count(railway('production')), 2);
+    assert.equal(await count({ ...railway('moved'), HOLDFAST_ADOPTS }), 3);
+    await assert.rejects(count({ ...railway('preview'), HOLDFAST_ADOPTS }), /another environment/);
+  });
+
+  test('[AUTO-16] a secret and a data directory restore without NODE_ENV', async (t) => {
+    const { count } = programs(t);
+    await count({ NODE_ENV: 'production', HOLDFAST_DATA: 'a' });
+    for (const laptop of [{}, { NODE_ENV: 'development', HOLDFAST_DATA: 'b' }])
+      await assert.rejects(count(laptop), /seems to run in development/);
+    assert.equal(await count({ HOLDFAST_DATA: 'c' }), 2);
+  });
+
+  test('[AUTO-22] a restored copy does not follow its source when that stops', async (t) => {
+    const { service, fixed, saved, storage, root, logs } = programs(t);
+    const source = service('drill', 'a');
+    await source.start();
+    const { name } = await until('a backup', async () => (await saved())[0]);
+    const store = new FileLogStore({ path: join(root, 'restored') });
+    const file = join(storage.address, name);
+    await restoreBackup({ file, store, id: 'a', peers: { a: '127.0.0.1:0' } });
+    const copy = await fixed({ store, clusterName: 'drill', peers: { a: '127.0.0.1:0' } });
+    await source.registry.put('order', 'paid');
+    await source.stop();
+    await logs(/belongs to another cluster/);
+    assert.ok(copy.status().backups?.otherCluster);
+    await using next = service('drill', 'b');
+    await next.start();
+    assert.equal((await next.registry.get('order'))?.text(), 'paid');
+  });
+
+  test("[AUTO-24] one machine goes on from a replica's store only by a final backup", async (t) => {
+    const { service, root } = programs(t);
+    const discover = `${await freeRange()}?expect=1`;
+    const replica = service('former-replica', 'a', { discover, data: join(root, 'a') });
+    await replica.start();
+    await replica.registry.put('order', 'paid');
+    await replica.stop();
+    await using lacking = service('former-replica', 'a', { backups: undefined });
+    await assert.rejects(lacking.start(), /has the store of a replica.*final backup/);
+    await lacking.stop();
+    await sleep(600);
+    await using next = service('former-replica', 'a');
+    await next.start();
+    assert.equal((await next.registry.get('order'))?.text(), 'paid');
+  });
+
+  test('[AUTO-24] a start names an old record that it cannot read', async (t) => {
+    const { service, storage, logs } = programs(t);
+    for (const folder of ['a', 'b']) {
+      await using node = service('archived', folder);
+      await node.start();
+    }
+    const read = storage.read.bind(storage);
+    storage.read = (name, ...rest) =>
+      name === 'owner-1.json' ? assert.fail('it is archived') : read(name, ...rest);
+    await using next = service('archived', 'c', { backups: storage });
+    const started = next.start();
+    await logs(/cannot read owner-1.json: it is archived.*restore or delete it/);
+    await storage.delete('owner-1.json');
+    await started;
+  });
+
+  test('[AUTO-13] the option `restore` takes an address', async (t) => {
+    const { service, common } = programs(t);
+    const old = service('restoring', 'a');
+    await old.registry.put('order', 'paid');
+    await old.stop();
+    await using next = service('restoring', 'b', { backups: undefined, restore: common.backups });
+    assert.equal((await next.registry.get('order'))?.text(), 'paid');
+  });
+});
