@@ -7,6 +7,8 @@ import { DEFAULT_MAX_KEYS } from './arguments.ts';
 /** A key takes up to 1.6 KiB, so sessions leave half of the state, even when they have grown. */
 const LIMIT_BYTES_PER_KEY = 4 * KIB;
 const READ_EVERY_MS = 60_000;
+/** Existing sessions may grow up to this share, so that a flood of new ones does not break them. */
+export const GROWTH_SHARE = 1.25;
 
 export class SessionBound {
   /** It never falls: a nearly full heap lowers the limit for a while, and must end no logins. */
@@ -22,18 +24,20 @@ export class SessionBound {
     this.#nextReadAtMs = maxKeys === undefined ? -Infinity : Infinity;
   }
 
-  /** Concurrent callers share one read. */
-  async refresh(): Promise<void> {
+  /** `keys` is what the sessions take now. Concurrent callers share one read. */
+  async refresh(keys: number): Promise<void> {
     if (performance.now() < this.#nextReadAtMs) return;
-    this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
+    this.#reading ??= this.#read(keys).finally(() => (this.#reading = undefined));
     await this.#reading;
   }
 
-  async #read(): Promise<void> {
+  async #read(keys: number): Promise<void> {
     const limitBytes = await this.#registry.stateLimit?.();
+    this.maxKeys = Math.max(this.maxKeys, Math.floor((limitBytes ?? 0) / LIMIT_BYTES_PER_KEY));
+    // So many keys date from a higher limit, which this process has missed. Only the first read
+    // adopts them, or a flood that exceeds the bound a little would raise it each minute.
+    if (this.#nextReadAtMs === -Infinity && keys > GROWTH_SHARE * this.maxKeys) this.maxKeys = keys;
     // A node that has just started may not know the limit yet, so the next call asks again.
-    if (limitBytes === undefined) return;
-    this.maxKeys = Math.max(this.maxKeys, Math.floor(limitBytes / LIMIT_BYTES_PER_KEY));
-    this.#nextReadAtMs = performance.now() + READ_EVERY_MS;
+    if (limitBytes !== undefined) this.#nextReadAtMs = performance.now() + READ_EVERY_MS;
   }
 }

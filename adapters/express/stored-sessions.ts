@@ -16,7 +16,7 @@ import { warnOnce } from '../../src/system/index.ts';
 import { keyPart } from './arguments.ts';
 import { KeyCount } from './key-count.ts';
 import { FIRST_PART, OldestSessions } from './oldest-sessions.ts';
-import { SessionBound } from './session-bound.ts';
+import { GROWTH_SHARE, SessionBound } from './session-bound.ts';
 
 /** A session as JSON has it. */
 export type Fields = Record<string, unknown>;
@@ -36,8 +36,6 @@ const PART_BYTES = KIB;
 const MAX_PARTS = 512;
 /** From this share of `maxKeys` on, the store warns, and saves no empty session. */
 const WARNING_SHARE = 0.75;
-/** Existing sessions may grow up to this share, so that a flood of new ones does not break them. */
-const GROWTH_SHARE = 1.25;
 /** A touch writes nothing while the session has this share of its TTL left. */
 const FRESH_SHARE = 0.99;
 
@@ -181,7 +179,7 @@ export class StoredSessions {
 
   async #refresh(): Promise<void> {
     await this.#count.refresh();
-    if (this.#isNearlyFull) await this.#bound.refresh();
+    if (this.#isNearlyFull) await this.#bound.refresh(this.#count.value);
   }
 
   get #isNearlyFull(): boolean {

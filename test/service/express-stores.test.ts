@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { LocalCounters } from '../../adapters/express/local-counters.ts';
 import { rateLimitStore } from '../../adapters/express/rate-limit.ts';
+import { SessionBound } from '../../adapters/express/session-bound.ts';
 import { sessionStore } from '../../adapters/express/session.ts';
 import { Holdfast, MemoryLogStore, testService, type Registry } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
@@ -290,6 +291,22 @@ test("[FRAMEWORK-12] the default bound follows the state's limit, and spares job
     counts.push(await node.registry.count({ prefix: 'express-sessions/' }));
   }
   assert.equal(Math.max(...counts), 12_000);
+});
+
+test('[FRAMEWORK-12] a store that starts under a lowered limit keeps the logins', async (t) => {
+  const registry = { stateLimit: () => Promise.resolve(4_096) } as unknown as Registry;
+  const boundAt = async (keys: number, maxKeys?: number): Promise<SessionBound> => {
+    const bound = new SessionBound(registry, maxKeys);
+    await bound.refresh(keys);
+    return bound;
+  };
+  assert.equal((await boundAt(40_000)).maxKeys, 40_000);
+  assert.equal((await boundAt(40_000, 100)).maxKeys, 100);
+  // A flood raises it neither at the start nor later.
+  const flooded = await boundAt(12_500);
+  t.mock.method(performance, 'now', () => Number.MAX_SAFE_INTEGER);
+  await flooded.refresh(13_000);
+  assert.equal(flooded.maxKeys, 10_000);
 });
 
 test('[FRAMEWORK-13] failed calls that nobody awaits end no process', async () => {
