@@ -197,3 +197,18 @@ test('the copy of some keys outlives a compacted watch, and ends at a stop', asy
   );
   assert.deepEqual(lines, ['undefined', 'compacted', '2', '3']);
 });
+
+test('the store for Keyv repeats a failed delete, unless its key is too long', async () => {
+  const lines = await linesOf(
+    START,
+    listing('redis', 'function keyvStore'),
+    `let repeat;
+    globalThis.setInterval = (task) => ((repeat = task), { unref() {} });
+    const store = keyvStore(registry, 'keyv/', ({ code }) => console.log(code));
+    await store.set('x'.repeat(5_000), 'page');
+    await node.stop();
+    await store.delete('price');
+    repeat();`,
+  );
+  assert.deepEqual(lines, ['too-large', 'too-large', 'closed', 'closed']);
+});
