@@ -126,6 +126,10 @@ for (const age of ['oldest', 'newest']) {
       'imports.mjs': listing('express', 1)
         .replace('./holdfast.mjs', './app.mjs')
         .replace(/await node\.start[^]*/, 'export { app as imports };'),
+      'signups.mjs': blocksOf('docs/developers/tutorials/nightly-job.md')[1]
+        .text.replace(/import \{ mails.*/, "import { node } from './app.mjs';")
+        .replace('mails.add', "node.jobs.queue('mails').add")
+        .replace(/await node\.start[^]*/, 'export { app as signups };'),
     };
     for (const [name, text] of Object.entries(files)) write(`${age}/${name}`, text);
     if (age === 'oldest') run('npm', ...install.split(' '), '--prefix', age, ...OLDEST);

@@ -22,11 +22,12 @@ await once(holder, 'message');
 
 const { app, node } = await import('./app.mjs');
 const { imports } = await import('./imports.mjs');
+const { signups } = await import('./signups.mjs');
 const { registry } = node;
 // The limiter has counted this request, and takes that back during the outage.
 app.post('/login/freeze', (_request, response) => response.json(holder.kill('SIGSTOP')));
 await node.start();
-const server = app.use(routes, imports).listen(0, '127.0.0.1');
+const server = app.use(routes, imports, signups).listen(0, '127.0.0.1');
 await once(server, 'listening');
 
 const url = `http://127.0.0.1:${server.address().port}`;
@@ -34,6 +35,12 @@ const body = new URLSearchParams({ password: 'right' });
 const post = (path, cookie = '') =>
   fetch(url + path, { method: 'POST', body, headers: { cookie }, redirect: 'manual' });
 const statusOf = async (path, cookie) => (await post(path, cookie)).status;
+const signUp = () =>
+  fetch(`${url}/signup`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: '{ "email": "ada@example.com" }',
+  });
 const homeOf = async (cookie) => (await fetch(url, { headers: { cookie } })).text();
 const [cache, otherCache] = [1, 2].map(() => new Keyv({ store: keyvStore(registry) }));
 
@@ -41,14 +48,16 @@ const [cookie] = (await post('/login')).headers.get('set-cookie').split(';');
 for (const key of ['replaced', 'deleted', 'grown']) await cache.set(key, 'old');
 assert.equal(await cache.get('replaced'), 'old');
 
+assert.equal((await signUp()).status, 200);
 assert.equal(await statusOf('/login/freeze'), 200);
-const [statuses, missed] = await Promise.all([
+const [statuses, signup, missed] = await Promise.all([
   Promise.all([statusOf('/login'), statusOf('/logout', cookie), statusOf('/import')]),
+  signUp(),
   cache.get('grown'),
   cache.set('replaced', 'new'),
   cache.delete('deleted'),
 ]);
-assert.deepEqual([statuses, missed], [[500, 500, 500], undefined]);
+assert.deepEqual([statuses, signup.status, missed], [[500, 500, 500], 500, undefined]);
 holder.kill('SIGCONT');
 await registry.put('probe', '', { timeout: '30s' });
 for (const key of ['replaced', 'deleted']) {
