@@ -4,11 +4,12 @@ import { test } from 'node:test';
 import { CallGate } from '../../src/client/calls/call-gate.ts';
 import { REQUEST_WINDOW } from '../../src/client/calls/call-window.ts';
 import { overloadError } from '../../src/client/calls/rejections.ts';
+import type { CallDeadline } from '../../src/client/time/call-deadline.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
 const STEP_MS = 100;
 
-function server(usualTimeoutMs = 5_000) {
+function server(usualTimeoutMs = 5_000, isPatient = false) {
   const time = new VirtualTime();
   const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
   const started: { at: number; deadlineMs: number }[] = [];
@@ -16,9 +17,9 @@ function server(usualTimeoutMs = 5_000) {
   const call = (count: number, timeoutMs = usualTimeoutMs) => {
     for (let i = 0; i < count; i++) {
       const one = { at: tally.calls++, deadlineMs: time.now() + timeoutMs, signal: undefined };
-      const start = () => started.push(one);
-      if (gate.tryEnter()) start();
-      else gate.wait(one).then(start, () => tally.rejected++);
+      const start = ({ deadlineMs }: CallDeadline) => started.push({ at: one.at, deadlineMs });
+      if (gate.tryEnter()) start(one);
+      else gate.wait(one, isPatient).then(start, () => tally.rejected++);
     }
   };
   const run = async (forMs: number, callsPerMs: number, servedPerMs = 1) => {
@@ -58,6 +59,23 @@ test('[LOAD-2] a burst with enough time completes in order, beside rejected call
     tally.served,
     tally.served.toSorted((a, b) => a - b),
   );
+});
+
+test('[LOAD-2] patient calls wait for up to four times their timeout', async () => {
+  const { gate, tally, call, run } = server(5_000, true);
+  call(25_000);
+  await run(21_000, 0);
+  assert.ok(gate.isIdle);
+  assert.equal(tally.late, 0);
+  assert.ok(tally.served.length >= 20_000 && tally.rejected > 0, `${tally.served.length}`);
+});
+
+test('[LOAD-1] a lasting overload ends the patience, so that the backlog is short', async () => {
+  const { gate, tally, call, run } = server(5_000, true);
+  call(20_000);
+  await run(10_000, 2);
+  await run(2_000, 0);
+  assert.deepEqual([gate.isIdle, tally.late], [true, 0]);
 });
 
 test('[LOAD-2] one pause of the cluster causes no rejection', async () => {

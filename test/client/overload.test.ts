@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HoldfastError } from '../../src/client/index.ts';
-import { MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
+import { decodeCommand, MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
 
 const many = <T>(length: number, call: (at: number) => T) =>
@@ -147,4 +147,50 @@ test('[LOAD-2] slow holders at first cost no later caller its lock', async () =>
   await time.advance(50);
   calls.push(...many(200, (at) => call(at < 40 ? 100 : 0)));
   assert.deepEqual(kinds(await run(Promise.all(calls.map(endOf)))), ['ok']);
+});
+
+test('[LOAD-2] a burst of locks completes, although releases delay its later calls', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'held' : 'served' });
+  // The requests alone take 4.8 s, and their releases as long again.
+  const respond = () => {
+    for (const send of cluster.held.splice(0, 10)) send();
+    time.setTimer(40, respond);
+  };
+  respond();
+  const burst = many(1_200, (at) => endOf(registry.withLock(`${at}`, nothing)));
+  assert.deepEqual(kinds(await run(Promise.all(burst))), ['ok']);
+});
+
+test('[LOAD-1] in an outage, a burst of locks ends at its timeout', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'lost' : 'served' });
+  const beganMs = time.now();
+  const burst = many(600, (at) => endOf(registry.withLock(`${at}`, nothing)));
+  const ends = await run(Promise.all(burst.slice(512)));
+  assert.deepEqual(kinds(ends), ['timeout, not-applied, overloaded']);
+  assert.ok(time.now() - beganMs < 6_000, `${time.now() - beganMs}`);
+});
+
+test('[LOAD-5] sessions beyond their window wait for a backlog of writes', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  cluster.fateOf = (request) => {
+    const isPut =
+      request.type === 'propose' && decodeCommand(request.command).command.type === 'put';
+    return { type: isPut ? 'held' : 'served' };
+  };
+  const respond = () => (cluster.held.shift()?.(), time.setTimer(10, respond));
+  respond();
+  for (let step = 0; step < 40; step++) {
+    void Promise.all(many(20, () => endOf(registry.put('key', VALUE))));
+    await time.advance(100);
+  }
+  const before = cluster.count('openSession');
+  const sessions = many(520, () => endOf(registry.openSession()));
+  await time.advance(50);
+  assert.equal(cluster.count('openSession') - before, 512);
+  assert.deepEqual(kinds(await run(Promise.all(sessions))), ['ok']);
 });

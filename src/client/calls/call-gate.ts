@@ -8,6 +8,9 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { CallWindow, type WindowSizes } from './call-window.ts';
 import { Rejections } from './rejections.ts';
 
+/** A patient call may wait for this many times its timeout. */
+const PATIENCE = 4;
+
 /** An element of the ring of waiting calls. */
 class Waiter {
   previous: Waiter = this;
@@ -45,11 +48,16 @@ export class CallGate {
     return true;
   }
 
-  /** Resolves once the call has started, or rejects if it could no longer finish. */
-  wait({ deadlineMs, signal }: CallDeadline): Promise<void> {
+  /**
+   * Resolves to the call's deadline once it has started, or rejects if it could no longer finish.
+   * @param isPatient begins the call's time again when it starts, unless calls fail in numbers
+   */
+  wait(deadline: CallDeadline, isPatient = false): Promise<CallDeadline> {
+    const { deadlineMs, signal } = deadline;
     const sinceMs = this.#environment.now();
+    const leftMs = deadlineMs - sinceMs;
     if (signal?.aborted === true) return Promise.reject(abortedBy(signal));
-    if (!this.#window.mayWait(this.#load, deadlineMs - sinceMs)) return this.#rejections.later();
+    if (!this.#window.mayWait(this.#load, leftMs)) return this.#rejections.later();
     return new Promise((resolve, reject) => {
       const waiter = this.#append();
       const stopWaiting = (): void => {
@@ -61,14 +69,17 @@ export class CallGate {
         this.#window.dropped(--this.#load);
         reject(error);
       };
-      const timeout = new Alarm(deadlineMs, fail);
+      const timeout = new Alarm(isPatient ? sinceMs + PATIENCE * leftMs : deadlineMs, fail);
       const ignoreAbort = onAbort(signal, () => fail(abortedBy(signal!)));
       this.#deadlines.add(timeout);
       waiter.onTurn = () => {
-        if (!this.#window.mayStart(this.#inFlight, sinceMs, deadlineMs)) return fail();
+        const isAfresh = isPatient && !this.#window.isFailing;
+        if (!isAfresh && !this.#window.mayStart(this.#inFlight, sinceMs, deadlineMs)) return fail();
         stopWaiting();
         this.#inFlight++;
-        resolve();
+        resolve(
+          isAfresh ? { ...deadline, deadlineMs: this.#environment.now() + leftMs } : deadline,
+        );
       };
     });
   }

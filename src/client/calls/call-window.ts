@@ -83,6 +83,11 @@ export class CallWindow {
     return this.#capacityPerMs < Infinity;
   }
 
+  /** Whether calls fail in numbers: sent ones time out, or a whole window of new ones was shed. */
+  get isFailing(): boolean {
+    return this.#period?.hasTimeouts === true || this.#shed > this.#sizes.max;
+  }
+
   /** Records the end of a call that says nothing about the rate. */
   dropped(load: number): void {
     if (load === 0) this.#reset();
@@ -127,8 +132,7 @@ export class CallWindow {
   mayStart(inFlight: number, sinceMs: number, deadlineMs: number): boolean {
     const nowMs = this.#environment.now();
     // Once calls fail in numbers anyway, it is better to serve those that have half of their time.
-    const isFailing = this.#period?.hasTimeouts === true || this.#shed > this.#sizes.max;
-    const reserveMs = isFailing
+    const reserveMs = this.isFailing
       ? Math.min(nowMs - sinceMs, USUAL_TIMEOUT_MS / 2)
       : Math.min(RESERVE_SHARE * (nowMs - sinceMs), MAX_RESERVE_MS);
     const timeoutMs = deadlineMs - sinceMs;

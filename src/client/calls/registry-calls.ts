@@ -27,6 +27,7 @@ import { isEssential, WORKER_SESSIONS } from './essential-writes.ts';
 import { readResponse } from '../link/errors.ts';
 import type { CallOutcome, Link, LinkResult, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
+import { pause } from '../time/waiting.ts';
 import { consistencyOf } from '../values/arguments.ts';
 import { callTimeoutMs, type KindOfCall } from '../values/option-names.ts';
 import { withRemedy } from '../link/limit-remedy.ts';
@@ -223,6 +224,15 @@ export class RegistryCalls {
       new ProposalCall(this, queue, proposal, resolve, reject).begin();
     });
     return withCaller(call);
+  }
+
+  /**
+   * Waits about as long as a new write would, within half of the time that is left. Sessions that
+   * open faster than the queue moves would only have their writes rejected.
+   */
+  async yieldToWrites({ deadlineMs, signal }: CallDeadline): Promise<void> {
+    const waitMs = Math.min(this.#writes.waitMs, (deadlineMs - this.environment.now()) / 2);
+    if (waitMs > 0) await pause(waitMs, this.environment, signal);
   }
 
   #newQueue(): WriteQueue {

@@ -117,6 +117,11 @@ export class WriteQueue {
     return this.#window.neededMs(this.#length);
   }
 
+  /** The part of `backlogMs` before that write is sent. */
+  get waitMs(): number {
+    return this.#window.neededMs(Math.max(0, this.#length - this.#window.size) - 1);
+  }
+
   /** Rejects a new write if it could not finish in its time. */
   rejection({ deadlineMs }: CallDeadline): Promise<never> | undefined {
     const mayWait = this.#window.mayWait(this.#length, deadlineMs - this.#environment.now());

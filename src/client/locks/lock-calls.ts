@@ -238,10 +238,12 @@ export class LockCalls {
     label = `lock ${textOf(name)}`,
   ): Promise<Hold> {
     const origin = this.#warnings.origin();
-    const deadline = deadlineOf(this.#calls, request);
-    const timeoutMs = this.#openings.tryEnter()
-      ? request.timeoutMs
-      : await this.#awaitOpening(deadline);
+    let deadline = deadlineOf(this.#calls, request);
+    let { timeoutMs } = request;
+    if (!this.#openings.tryEnter()) {
+      deadline = await this.#openings.wait(deadline, timeoutMs === undefined);
+      timeoutMs = Math.max(1, Math.ceil(deadline.deadlineMs - this.#calls.environment.now()));
+    }
     let opened: OpenedWithLock;
     try {
       opened = await this.#openWithLock(name, request, label, timeoutMs);
@@ -257,12 +259,6 @@ export class LockCalls {
       await this.cleanUp(session[Symbol.asyncDispose]());
       throw error;
     }
-  }
-
-  /** Resolves to the time that the call has left. */
-  async #awaitOpening(deadline: CallDeadline): Promise<number> {
-    await this.#openings.wait(deadline);
-    return Math.max(1, Math.ceil(deadline.deadlineMs - this.#calls.environment.now()));
   }
 
   #openWithLock(

@@ -165,8 +165,11 @@ export class SessionChoice implements ClientSessions {
 
   async open(options: SessionOptions): Promise<ClientSession> {
     const request = this.#requestOf(options);
-    const deadline = this.#calls.deadline(options);
-    if (!this.#openings.tryEnter()) await this.#openings.wait(deadline);
+    let deadline = this.#calls.deadline(options);
+    if (!this.#openings.tryEnter()) {
+      deadline = await this.#openings.wait(deadline, options.timeout === undefined);
+      await this.#calls.yieldToWrites(deadline);
+    }
     try {
       return await this.#open(request, options.keepAlive !== false, deadline);
     } finally {
