@@ -35,3 +35,13 @@ test('[BUSY-7] an overloaded process warns once a minute', () => {
   assert.deepEqual(lines, ['the event loop was blocked for 600 ms', overloaded, overloaded]);
   assert.match(stalls.recent!, /take 600 ms.*more processes/);
 });
+
+test('[BUSY-7] so does one with stalls of several seconds', () => {
+  for (const stallsMs of [[2_000, 4_100], [5_000]]) {
+    const { stalls, lines, iterate } = watched();
+    for (let i = 0; i < 10; i++) for (const ms of stallsMs) iterate(ms);
+    const first = `the event loop was blocked for ${stallsMs[0]} ms`;
+    assert.deepEqual(lines, [first, 'this process is overloaded']);
+    assert.equal(stalls.isOverloaded, true);
+  }
+});

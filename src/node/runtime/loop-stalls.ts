@@ -36,6 +36,7 @@ export class LoopStalls {
   /** The stalls within the window, the longest first. */
   #window: readonly Stall[] = [];
   #sortedAt = 0;
+  #last: Stall = { ms: 0, endedAt: -Infinity };
   #report = { text: '', at: -Infinity };
   #overloadedAt = -Infinity;
   readonly #warnedAt = { stall: -Infinity, overload: -Infinity };
@@ -53,7 +54,7 @@ export class LoopStalls {
 
   /** While this holds, one warning stands for all others about slowness. */
   get isOverloaded(): boolean {
-    return this.iterationMs > 0 && this.#environment.now() - this.#overloadedAt < WINDOW_MS;
+    return this.#environment.now() - this.#overloadedAt < WINDOW_MS;
   }
 
   /** The last long stall or overload with its remedy, in one line; undefined if none is recent. */
@@ -78,8 +79,13 @@ export class LoopStalls {
       (sum, { ms }) => sum + Math.min(ms, this.iterationMs),
       0,
     );
-    if (repeatedMs >= OVERLOAD_SHARE * WINDOW_MS) this.#reportOverload(now);
-    else if (lateMs >= LONG_MS && !this.isOverloaded) this.#reportStall(lateMs, now);
+    const last = this.#last;
+    this.#last = { ms: lateMs, endedAt: now };
+    // A stall can span two iterations, and so push the one just before it out of the window.
+    const twiceMs = now - lateMs - last.endedAt < LONG_MS ? Math.min(last.ms, lateMs) : 0;
+    if (Math.max(repeatedMs, 2 * twiceMs) >= OVERLOAD_SHARE * WINDOW_MS) {
+      this.#reportOverload(Math.max(this.iterationMs, twiceMs), now);
+    } else if (lateMs >= LONG_MS && !this.isOverloaded) this.#reportStall(lateMs, now);
   }
 
   #reportStall(ms: number, now: number): void {
@@ -90,8 +96,8 @@ export class LoopStalls {
     this.#environment.log('warn', text, this.#isAlone());
   }
 
-  #reportOverload(now: number): void {
-    const pace = `iterations of its event loop take ${Math.round(this.iterationMs)} ms`;
+  #reportOverload(iterationMs: number, now: number): void {
+    const pace = `iterations of its event loop take ${Math.round(iterationMs)} ms`;
     const text = `this process is overloaded: ${pace}. ${OVERLOAD_REMEDY}`;
     this.#report = { text, at: now };
     this.#overloadedAt = now;
