@@ -110,7 +110,8 @@ export function checkNoneMissing(missing: readonly string[]): void {
 export function checkAnyResponded(statuses: readonly EndpointStatus[]): void {
   if (statuses.some(({ status }) => status !== undefined)) return;
   const reasons = statuses.map(({ endpoint, error }) => `${endpoint}: ${error}`).join('; ');
-  throw rejected('connection-lost', `no endpoint responded: ${reasons}; ${CHECK_NODES}`);
+  const remedy = `${CHECK_NODES}. Overloaded nodes need a longer --timeout`;
+  throw rejected('connection-lost', `no endpoint responded: ${reasons}; ${remedy}`);
 }
 
 /**

@@ -110,10 +110,10 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
 const MAX_CONNECT_TIMEOUT_MS = 1_000;
 const MIN_CONNECT_TIMEOUT_MS = 100;
 /**
- * A node is reported as unreachable if its status takes longer than this, and longer than
- * `STATUS_SHARE` of the call's timeout.
+ * A node is reported as unreachable if its status lags behind another node's by more than this, and
+ * by more than `STATUS_SHARE` of the call's timeout.
  */
-const STATUS_TIMEOUT_MS = 2_000;
+const STATUS_LAG_MS = 2_000;
 const STATUS_SHARE = 0.4;
 /**
  * The first lookups of a process may take this many timeouts, before a call's own begins. Behind a
@@ -228,23 +228,20 @@ function probeAll(
   timeoutMs: number,
 ): Promise<EndpointStatus[]> {
   const { endpoints } = settings;
-  const statusTimeoutMs = Math.min(
-    Math.max(STATUS_TIMEOUT_MS, STATUS_SHARE * timeoutMs),
-    timeoutMs,
-  );
-  const anonymous = endpointsOf({ ...settings, login: {} }, undefined, statusTimeoutMs);
+  let responded: () => void;
+  const firstResponse = new Promise<void>((resolve) => (responded = resolve));
+  const lag = { firstResponse, maxMs: Math.max(STATUS_LAG_MS, STATUS_SHARE * timeoutMs) };
+  const ask = (endpoint: string, open: OpenEndpoint): Promise<EndpointStatus> =>
+    probe(endpoint, open, systemClientEnvironment, timeoutMs, lag);
+  const anonymous = endpointsOf({ ...settings, login: {} }, undefined, timeoutMs);
   const hasLogin = credentialsOf(settings.login) !== undefined;
   const statusAt = async (endpoint: string): Promise<EndpointStatus> => {
     // Lookups take turns.
     await awaitDns(resolved(endpoint), timeoutMs * Math.ceil(endpoints.length / LOOKUP_TIMEOUTS));
-    const first = await probe(endpoint, anonymous, systemClientEnvironment, statusTimeoutMs);
+    const first = await ask(endpoint, anonymous);
+    if (first.status !== undefined) responded();
     if (!hasLogin || first.status === undefined) return first;
-    const { status, error = '' } = await probe(
-      endpoint,
-      loggedIn,
-      systemClientEnvironment,
-      statusTimeoutMs,
-    );
+    const { status, error = '' } = await ask(endpoint, loggedIn);
     return status === undefined ? { ...first, loginError: error } : { ...first, status };
   };
   return Promise.all(endpoints.map(statusAt));

@@ -36,3 +36,20 @@ test('[CLI-10] all endpoints are asked at the same time, each with the full time
   assert.equal(seen?.status?.id, node.id);
   assert.ok(others.every(({ status }) => status === undefined));
 });
+
+test('[BUSY-12] while no node has responded, each has the whole timeout', async () => {
+  const [listen = '', nowhere = ''] = await freeAddresses(2);
+  await using node = await Holdfast.start({ id: 'a', listen, store: new MemoryLogStore() });
+  const port = Number(listen.split(':')[1]);
+  await using slow = await startRelay(port, 2_500);
+  await using slower = await startRelay(port, 3_000);
+  const [busy, mixed] = await Promise.all([
+    statusOf({ endpoints: [slow.address, slower.address, nowhere] }),
+    statusOf({ endpoints: [listen, slower.address] }),
+  ]);
+  assert.deepEqual(
+    busy.map(({ status }) => status?.id),
+    [node.id, node.id, undefined],
+  );
+  assert.match(mixed[1]!.error!, /^no response within 2000 ms \(connected/);
+});

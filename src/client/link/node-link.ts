@@ -100,6 +100,12 @@ export class NodeLink {
     this.#connection.close('the client is closed');
   }
 
+  /** Closes the connection. Pending calls fail, with the step in which they have waited. */
+  giveUp(afterMs: number): void {
+    const within = `${Math.ceil(afterMs)} ms${this.#connection.slowStep()}`;
+    this.#connection.close(`no response within ${within}`);
+  }
+
   #opened({ address, nodeId, isTemporary }: NodeLinkOptions): void {
     const connection = this.#connection;
     if (nodeId !== undefined && connection.nodeId !== nodeId) {
