@@ -22,8 +22,15 @@ export interface BackupSettings extends Partial<PlatformEnvironment> {
    * the storage of a higher rank.
    */
   readonly rank?: number;
-  /** Lifts that rule, without raising the rank in the record, which a rollback would meet. */
+  /**
+   * Lifts that rule unless the owner is seen alive. It does not raise the rank in the record, which
+   * a rollback would meet.
+   */
   readonly mayTakeAnyRank?: boolean;
+  /** A preview takes no storage whose record names no environment, as those of 0.7.0 do. */
+  readonly isPreview?: boolean;
+  /** One machine with the option `restore`. Beside a living owner, it is a drill. */
+  readonly isRestore?: boolean;
   /** The option `backupInterval`. */
   readonly everyMs?: number | undefined;
   /** See `maxBackupGrowthBytes`. */

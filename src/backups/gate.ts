@@ -34,14 +34,18 @@ export interface Candidate extends GateView, PlatformEnvironment {
   readonly secrets: readonly string[];
   /** The option: the identifier of a secret or an environment whose storage it may take. */
   readonly adopts: string | undefined;
-  /** See `BackupSettings`. */
+  /** See `BackupSettings` for these four. */
   readonly rank: number;
+  readonly mayTakeAnyRank: boolean;
+  readonly isPreview: boolean;
+  readonly isRestore: boolean;
   /** False for fixed peers, which only a person stops. */
   readonly mayYield: boolean;
 }
 
 /** Why a storage is not this process's to take. */
-export type Outsider = 'secret' | 'environment' | 'development';
+const OUTSIDERS = ['secret', 'environment', 'preview', 'drill', 'development'] as const;
+export type Outsider = (typeof OUTSIDERS)[number];
 
 export type WaitReason =
   | 'storage'
@@ -91,14 +95,25 @@ export function leads({ node }: GateView): boolean {
   return node === 'sealed' || node === 'serving' || node === 'stopping';
 }
 
+export function isOutsider(reason: WaitReason): reason is Outsider {
+  return OUTSIDERS.includes(reason as Outsider);
+}
+
 function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   const [top] = look.records;
-  if (top === undefined || recordOf(look, own.log) !== undefined) return undefined;
+  if (top === undefined) return undefined;
+  const record = recordOf(look, own.log);
   const isAdopted = [...top.secrets, top.environmentId].some((one) => one === own.adopts);
+  // A former owner must not give up its disk for a cluster of another environment either.
+  if (top !== record && isOtherEnvironment(top, own) && !isAdopted) return 'environment';
+  if (record !== undefined) return undefined;
   const sharesSecret = isAdopted || top.secrets.some((one) => own.secrets.includes(one));
   if (top.secrets.length > 0 && !sharesSecret) return 'secret';
-  if (isOtherEnvironment(top, own) && !isAdopted) return 'environment';
-  return top.rank > own.rank ? 'development' : undefined;
+  if (own.isPreview && top.platform === '') return 'preview';
+  if (own.isRestore && look.hasChanged && top.claim !== own.claim?.id) return 'drill';
+  // A laptop with a copy of the variables would wait beside a living owner.
+  const mayTakeRank = own.mayTakeAnyRank && !look.hasChanged;
+  return top.rank > own.rank && !mayTakeRank ? 'development' : undefined;
 }
 
 function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {

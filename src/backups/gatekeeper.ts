@@ -216,6 +216,7 @@ export class Gatekeeper {
 
   #candidate(run: Run): Candidate {
     const { secrets = [], adopts, rank = 0, platform, environmentId } = this.#context;
+    const { mayTakeAnyRank = false, isPreview = false, isRestore = false } = this.#context;
     const view = run.view();
     return {
       ...view,
@@ -225,7 +226,10 @@ export class Gatekeeper {
       adopts,
       platform,
       environmentId,
-      rank: this.#context.mayTakeAnyRank === true ? Infinity : rank,
+      rank,
+      mayTakeAnyRank,
+      isPreview,
+      isRestore,
       mayYield: this.host !== undefined,
     };
   }

@@ -56,6 +56,10 @@ export function outsiderError(address: string, reason: Outsider, look: Look): Ho
       `in another environment on ${platform}. If this one is a preview or staging, ${own}, or ` +
       'none. If the service has moved here, stop that cluster, and start once with ' +
       `HOLDFAST_ADOPTS=${environmentId} (the option \`adopts\`)`,
+    preview: `and this process runs in the preview of a pull request: ${own}, or none`,
+    drill:
+      `which still runs, and this process has \`restore\` (HOLDFAST_RESTORE). For a drill, ` +
+      `${own}, or none. If this is the next deploy, remove \`restore\``,
     development:
       `and this process seems to run in development: ${own}, or none. If it is meant to take ` +
       'these backups over, set NODE_ENV=production',

@@ -3,7 +3,7 @@ import { HoldfastError, type BackupStatus } from '../base/index.ts';
 import { WITHOUT_PEERS, type GateView } from '../replica/index.ts';
 import { yieldedOf } from './catalog.ts';
 import { sleep, within, type BackupContext } from './context.ts';
-import { SILENCE_MS, type WaitReason } from './gate.ts';
+import { isOutsider, SILENCE_MS, type WaitReason } from './gate.ts';
 import type { Gatekeeper, Outcome } from './gatekeeper.ts';
 import { HEARTBEAT_MS } from './heartbeat.ts';
 import { outsiderError, TWO_CLUSTERS } from './messages.ts';
@@ -139,8 +139,7 @@ export class Tenure {
     const other = `another cluster, last seen on ${look.records[0]?.host}`;
     this.#otherCluster = `${storage.address} belongs to ${other}`;
     const harm = 'the two share neither data nor locks, and this one saves no backups';
-    const isOutsider = reason === 'secret' || reason === 'environment' || reason === 'development';
-    const remedy = isOutsider ? outsiderError('It', reason, look).message : TWO_CLUSTERS;
+    const remedy = isOutsider(reason) ? outsiderError('It', reason, look).message : TWO_CLUSTERS;
     report('own', new HoldfastError('wrong-cluster', `it belongs to ${other}: ${harm}. ${remedy}`));
   }
 

@@ -5,13 +5,10 @@ import { dirname } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createGzip } from 'node:zlib';
 import { HoldfastError } from '../base/index.ts';
-import { loadBackup } from '../client/backup/backup-file.ts';
-import { withSource } from '../client/backup/backup-source.ts';
 import { inspectBackup, type BackupReport } from '../client/index.ts';
 import { catalogAt, findBackup, readStored, type FoundBackup } from '../embed/find-backup.ts';
 import { revertBackups, storageAt } from '../embed/open-backups.ts';
-import { archiveOf, ETCD_SNAPSHOT_REMEDY, HEAD_BYTES, headOf } from '../protocol/index.ts';
-import { SnapshotImage } from '../server/index.ts';
+import { archiveOf, HEAD_BYTES, headOf } from '../protocol/index.ts';
 import { usageError } from './exit.ts';
 import { expandedPath } from './paths.ts';
 import { isStandard } from './standard-streams.ts';
@@ -44,16 +41,6 @@ export async function backupNamed(given: string): Promise<FoundBackup> {
   });
 }
 
-/** Reads a whole backup into memory. */
-export async function imageOf(given: string): Promise<SnapshotImage> {
-  const image = new SnapshotImage();
-  await withSource((await backupNamed(given)).open(), async ({ isOfEtcd, bytes }) => {
-    if (isOfEtcd) throw new HoldfastError('invalid-argument', ETCD_SNAPSHOT_REMEDY);
-    await loadBackup(bytes, image);
-  });
-  return image;
-}
-
 /** Makes a backup the newest one. Resolves to its report, and the copy of the former one. */
 export async function revertTo(
   given: string,
@@ -84,7 +71,8 @@ async function fileSource(found: FoundBackup): Promise<RevertSource> {
   const file = found.open();
   if (typeof file !== 'string') throw usageError('revert reads its backup twice: give it a file');
   const handle = await open(file).catch(() => Promise.reject(noSuchBackup(dirname(file))));
-  const { buffer } = await handle.read(Buffer.alloc(HEAD_BYTES)).finally(() => handle.close());
+  const { buffer } = await handle.read(Buffer.alloc(HEAD_BYTES));
+  await handle.close();
   const isGzip = archiveOf(headOf(buffer))?.name === 'gzip';
   const read = (): AsyncIterable<Uint8Array> =>
     isGzip ? createReadStream(file) : pipeline(createReadStream(file), createGzip(), () => {});

@@ -2,7 +2,11 @@
 import { stat } from 'node:fs/promises';
 import type { BackupStorage, Catalog } from '../backups/index.ts';
 import { HoldfastError, messageOf, NewerFormatError, oneLine } from '../base/index.ts';
+import { loadBackup } from '../client/backup/backup-file.ts';
+import { withSource } from '../client/backup/backup-source.ts';
 import { inspectBackup, type BackupReport, type BackupSource } from '../client/index.ts';
+import { ETCD_SNAPSHOT_REMEDY } from '../protocol/index.ts';
+import { SnapshotImage } from '../server/index.ts';
 import { checkBackupOptions } from './backup-options.ts';
 import { onDemand } from './on-demand.ts';
 import { storageAt } from './open-backups.ts';
@@ -89,4 +93,14 @@ export async function sourceOfRestore(
 ): Promise<BackupSource> {
   const log: BackupSearch['log'] = (level, line) => environment.log(level, line);
   return (await findBackup(given, { address: undefined, log })).open();
+}
+
+/** Reads a whole backup into memory. */
+export async function imageOf(backup: FoundBackup): Promise<SnapshotImage> {
+  const image = new SnapshotImage();
+  await withSource(backup.open(), async ({ isOfEtcd, bytes }) => {
+    if (isOfEtcd) throw new HoldfastError('invalid-argument', ETCD_SNAPSHOT_REMEDY);
+    await loadBackup(bytes, image);
+  });
+  return image;
 }

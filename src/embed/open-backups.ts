@@ -37,7 +37,7 @@ export async function openBackups(
   options: AutoBackupOptions & { readonly secret?: unknown },
   node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
   environment: Environment,
-  hasDefaultData = false,
+  local?: { readonly hasDefaultData: boolean; readonly isRestore: boolean },
 ): Promise<AutoBackups | undefined> {
   const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
   if (backups === undefined) return undefined;
@@ -49,7 +49,8 @@ export async function openBackups(
     host: hostname(),
     secrets: secretIdentifiers(options.secret),
     adopts: options.adopts,
-    ...standingOfHost(hasDefaultData),
+    ...standingOfHost(local?.hasDefaultData === true),
+    isRestore: local?.isRestore === true,
     everyMs,
     maxGrowthBytes,
     isCustom: typeof backups !== 'string',
@@ -59,13 +60,14 @@ export async function openBackups(
 
 /** Returns what decides whose backups this process may take. */
 function standingOfHost(hasDefaultData: boolean): Partial<BackupSettings> {
-  const { isProduction, isSurelyProduction, deployedOn } = thisHost();
-  const { name: platform = '', environment } = deployedOn ?? {};
+  const { isProduction, isSurelyProduction, platform: where } = thisHost();
+  const { name: platform = '', environment, isPreview = false } = where ?? {};
   const environmentId = environment && createHash('sha256').update(environment).digest('hex');
   return {
     rank: isSurelyProduction ? 2 : Number(!hasDefaultData),
     // A laptop may have a copy of the secret, but keeps its data in the project.
     mayTakeAnyRank: isProduction && !hasDefaultData,
+    isPreview,
     ...(environmentId && { platform, environmentId: environmentId.slice(0, 16) }),
   };
 }

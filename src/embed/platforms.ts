@@ -22,6 +22,8 @@ export interface Platform {
   readonly grace?: { readonly variable: string; readonly seconds: number };
   /** Differs between production and its previews, which get a copy of its variables. */
   readonly environment?: string | undefined;
+  /** Whether the variables show the preview of a pull request. */
+  readonly isPreview?: boolean;
   /** The name at which a release command, which gets no volume, reaches the running instance. */
   readonly privateName?: string | undefined;
   /** Whether the variables show that this process is a release command, or a one-off command. */
@@ -72,6 +74,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
         : `${asReplicas(renderName)}. ${ON_VOLUME}`,
       privateName: hasNoPort ? undefined : renderName,
       environment: isPreview ? variables['RENDER_SERVICE_ID'] : 'production',
+      isPreview,
     },
     {
       name: 'Railway',
@@ -80,6 +83,7 @@ function platformsFor(variables: Variables): readonly Platform[] {
       remedy: `${asReplicas(railwayName)}. ${ON_VOLUME}`,
       grace: { variable: RAILWAY_GRACE, seconds: Number(variables[RAILWAY_GRACE] ?? 0) },
       environment: variables['RAILWAY_ENVIRONMENT_ID'],
+      isPreview: /\bpr-\d+$/.test(variables['RAILWAY_ENVIRONMENT_NAME'] ?? ''),
       privateName: railwayName,
     },
     {

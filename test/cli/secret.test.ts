@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { get as getWithTls } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { text as bodyOf } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { Holdfast } from '../../src/index.ts';
@@ -160,7 +160,7 @@ test('[SECRET-9] a service with a secret serves its page only to `page`', async 
     const plain = await fetch(`http://${url}`).then((one) => one.text(), String);
     const anonymous = await new Promise<string>((resolve) => {
       const anyServer = { rejectUnauthorized: false };
-      const request = getWithTls(`https://${url}`, anyServer, (one) => resolve(text(one)));
+      const request = getWithTls(`https://${url}`, anyServer, (one) => resolve(bodyOf(one)));
       request.on('error', (error) => resolve(error.message));
     });
     assert.doesNotMatch(plain + anonymous, /private/);

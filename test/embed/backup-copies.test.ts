@@ -50,6 +50,15 @@ describe('beside the backups of a service', { concurrency: true }, () => {
     await assert.rejects(count({ ...railway('preview'), HOLDFAST_ADOPTS }), /another environment/);
   });
 
+  test('[AUTO-22] a preview takes no record that lacks an environment', async (t) => {
+    const { count } = programs(t);
+    await count({ NODE_ENV: 'production', HOLDFAST_DATA: 'a' });
+    const preview = { ...railway('b'), RAILWAY_ENVIRONMENT_NAME: 'shop-pr-7' };
+    for (const NODE_ENV of ['production', 'development'])
+      await assert.rejects(count({ ...preview, NODE_ENV }), /the preview of a pull request/);
+    assert.equal(await count(railway('production')), 2);
+  });
+
   test('[AUTO-16] a secret and a data directory restore without NODE_ENV', async (t) => {
     const { count } = programs(t);
     await count({ NODE_ENV: 'production', HOLDFAST_DATA: 'a' });
@@ -57,7 +66,9 @@ describe('beside the backups of a service', { concurrency: true }, () => {
       await assert.rejects(count(laptop), /seems to run in development/);
     assert.equal(await count({ HOLDFAST_DATA: 'c' }), 2);
   });
+});
 
+describe('a store with another origin', { concurrency: true }, () => {
   test('[AUTO-22] a restored copy does not follow its source when that stops', async (t) => {
     const { service, fixed, saved, storage, root, logs } = programs(t);
     const source = service('drill', 'a');
@@ -106,6 +117,16 @@ describe('beside the backups of a service', { concurrency: true }, () => {
     await logs(/cannot read owner-1.json: it is archived.*restore or delete it/);
     await storage.delete('owner-1.json');
     await started;
+  });
+
+  test('[AUTO-22] a drill with the option `restore` fails beside its source', async (t) => {
+    const { service, count, saved, common } = programs(t);
+    await using source = service('shop', 'a', { secret: SECRET });
+    await source.start();
+    await source.registry.put('order', 'paid');
+    const { name } = await until('a backup', async () => (await saved())[0]);
+    const drill = count({ HOLDFAST_DATA: 'b', HOLDFAST_RESTORE: join(common.backups, name) });
+    await assert.rejects(drill, /still runs, and this process has `restore`/);
   });
 
   test('[AUTO-13] the option `restore` takes an address', async (t) => {

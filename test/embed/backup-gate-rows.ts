@@ -1,33 +1,17 @@
 /** The rows of the gate. Each condition in `gate.ts` and `standing.ts` decides at least one. */
-import type { Candidate, decide } from '../../src/backups/gate.ts';
-import { catalogOf } from '../../src/backups/index.ts';
-import { recordIn } from '../../src/backups/record.ts';
+import type { Candidate } from '../../src/backups/gate.ts';
 import type { Look } from '../../src/backups/standing.ts';
 import { RECOVERED_SEED, withRecovery } from '../../src/base/index.ts';
 import { newClusterId } from '../../src/node/bootstrap/shared-settings.ts';
 import type { NodeId } from '../../src/node/index.ts';
 import { WITHOUT_PEERS } from '../../src/replica/index.ts';
+import { storage } from './backup-gate-storage.ts';
 
 const A = { clusterId: 'a', start: 'begin', beat: 9, members: ['a:1'], secrets: ['s'] };
 const B = { ...A, clusterId: 'b', parent: 'a', keptIndex: 10 };
 const CLAIM = { ...B, clusterId: '', claim: 'mine', beat: 1 };
 const ALONE = { ...A, start: 'continue', claim: 'mine', term: 1_000 };
 const OF_0_6 = { start: '', members: [], secrets: [] };
-
-/** @param owners from epoch 1 on. `backups` are `EPOCH-TERM-INDEX`. */
-function storage(owners: object[], backups: string[], silentS = 0): Look {
-  const files = backups.map((one) => ({ name: `20300101T000000Z-${one}.hfb.gz`, bytes: 1 }));
-  const records = owners.map((one, i) => recordIn(i + 1, JSON.stringify(one))).toReversed();
-  const silence = { markCount: Math.max(0, silentS / 5 - 1), watchedMs: silentS && 5_000 };
-  return {
-    ...catalogOf(files),
-    records,
-    markPrefix: '',
-    wasMarked: false,
-    hasChanged: false,
-    ...silence,
-  };
-}
 
 const silent = (seconds: number) => storage([A], ['1-1-10'], seconds);
 const [LIVING, STOPPED, NEW] = [silent(0), storage([A], ['1-1-10-final']), storage([], [])];
@@ -55,6 +39,8 @@ const inEnvironment = (environmentId: string, platform = 'Railway') => ({
   environmentId,
 });
 const OF_PRODUCTION = storage([{ ...A, ...inEnvironment('production') }], ['1-1-10-final']);
+const TAKEN = storage([A, { ...B, ...inEnvironment('staging') }], ['1-1-10-final', '2-2-99']);
+const RANKED = storage([{ ...A, rank: 2 }], ['1-1-10-final']);
 const restored = { log: log(99, `${'b'.repeat(32)}-${'c'.repeat(16)}-z.${PARENT}-0`) };
 const RECOVERED = { ...B, clusterId: recovered(1).log.clusterId, parent: PARENT };
 const LEGACY = storage([{ ...A, ...OF_0_6 }], ['1-1-10']);
@@ -66,7 +52,9 @@ const manual = { mayRecover: false };
 const spare = { ...survivor, log: log(0), ...manual };
 const machine = (more = {}) => disk({ node: 'sealed', log: log(10), ...more });
 const running = (which: string) => peers({ running: which });
-const named = (name: string, index = 20) => ({ log: { ...log(index, 'n'), bootstrapper: name } });
+const named = (name: string, index = 20) => ({
+  log: { ...log(index, 'n'), bootstrapper: name },
+});
 
 type Row = readonly [
   name: string,
@@ -87,6 +75,41 @@ const OUTSIDERS: readonly Row[] = [
   ['on one that stops', LIVING, as('stopping', { log: log(5, 'x'), secrets: [] }), 'wait secret'],
   ['a rotated secret', LIVING, { secrets: ['t'], ...running('other') }, 'wait election'],
   ['a preview', OF_PRODUCTION, inEnvironment('preview'), 'fail environment'],
+  ['a preview beside 0.7.0', STOPPED, { isPreview: true }, 'fail preview'],
+  [
+    'the next deploy of a preview',
+    OF_PRODUCTION,
+    { ...inEnvironment('production'), isPreview: true },
+    'claim begin',
+  ],
+  [
+    'a disk after another environment',
+    TAKEN,
+    disk(inEnvironment('production')),
+    'fail environment',
+  ],
+  ['a disk that has moved', OF_PRODUCTION, disk(inEnvironment('next')), 'resume'],
+  ['a drill', { ...STOPPED, hasChanged: true }, { isRestore: true }, 'fail drill'],
+  ['a restore after a stop', STOPPED, { isRestore: true }, 'claim begin'],
+  [
+    'its own claim',
+    { ...storage([A, CLAIM], []), hasChanged: true },
+    { isRestore: true, ...won() },
+    'begin',
+  ],
+  ['a secret without NODE_ENV', RANKED, { mayTakeAnyRank: true }, 'claim begin'],
+  [
+    'a laptop that has waited',
+    { ...RANKED, hasChanged: true },
+    { mayTakeAnyRank: true },
+    'fail development',
+  ],
+  [
+    'a disk before a rotation',
+    storage([A, { ...B, secrets: ['t'] }], ['2-2-99']),
+    disk(),
+    'yield saves',
+  ],
   ['the next deploy', OF_PRODUCTION, inEnvironment('production'), 'claim begin'],
   [
     'a move to an environment',
@@ -354,7 +377,7 @@ const SURVIVORS: readonly Row[] = [
   ['after a cluster that has run', storage([A, B], [], 25), {}, 'mark'],
 ];
 
-const ROWS: readonly Row[] = [
+export const ROWS: readonly Row[] = [
   ...OUTSIDERS,
   ...OUTDATED,
   ...LEADERS,
@@ -461,26 +484,3 @@ const ROWS: readonly Row[] = [
   ['after a killed start', storage([A, CLAIM], [], 25), {}, 'claim begin'],
   ['after two', storage([A, CLAIM, CLAIM], [], 25), {}, 'mark'],
 ];
-
-const NEWCOMER: Candidate = {
-  ...WITHOUT_PEERS,
-  node: 'none',
-  log: undefined,
-  claim: undefined,
-  secrets: ['s'],
-  mayRecover: true,
-  rank: 1,
-  mayYield: true,
-  adopts: undefined,
-  platform: '',
-  environmentId: '',
-};
-
-/** Returns the rows for which this gate decides something else. */
-export function wrongRows(gate: typeof decide): string[] {
-  return ROWS.flatMap(([name, look, own, expected]) => {
-    const fields = Object.entries({ ...gate(look, { ...NEWCOMER, ...own }), successor: '' });
-    const words = fields.flatMap(([key, value]) => (Object.is(value, true) ? key : value || []));
-    return words.join(' ') === expected ? [] : `${name}: ${words.join(' ')}, not ${expected}`;
-  });
-}

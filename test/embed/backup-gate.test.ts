@@ -5,10 +5,36 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { decide } from '../../src/backups/gate.ts';
-import { chooseOrigin } from '../../src/replica/index.ts';
+import { decide, type Candidate } from '../../src/backups/gate.ts';
+import { chooseOrigin, WITHOUT_PEERS } from '../../src/replica/index.ts';
 import { withSwitches, type Condition } from '../support/conditions.ts';
-import { wrongRows } from './backup-gate-rows.ts';
+import { ROWS } from './backup-gate-rows.ts';
+
+const NEWCOMER: Candidate = {
+  ...WITHOUT_PEERS,
+  node: 'none',
+  log: undefined,
+  claim: undefined,
+  secrets: ['s'],
+  mayRecover: true,
+  rank: 1,
+  mayTakeAnyRank: false,
+  isPreview: false,
+  isRestore: false,
+  mayYield: true,
+  adopts: undefined,
+  platform: '',
+  environmentId: '',
+};
+
+/** Returns the rows for which this gate decides something else. */
+function wrongRows(gate: typeof decide): string[] {
+  return ROWS.flatMap(([name, look, own, expected]) => {
+    const fields = Object.entries({ ...gate(look, { ...NEWCOMER, ...own }), successor: '' });
+    const words = fields.flatMap(([key, value]) => (Object.is(value, true) ? key : value || []));
+    return words.join(' ') === expected ? [] : `${name}: ${words.join(' ')}, not ${expected}`;
+  });
+}
 
 test('[AUTO-4] [AUTO-16] [AUTO-17] [AUTO-19] [AUTO-22] the gate follows its table', () => {
   assert.deepEqual(wrongRows(decide), []);

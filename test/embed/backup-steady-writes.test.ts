@@ -22,11 +22,11 @@ test('[AUTO-21] [AUTO-23] steady writes leave backups small and frequent', async
   const storage = new SimulatedStorage(new Fleet(site, drawScenario(1), 'r'), false);
   const own = { id: 'a', clusterId: 'c', incarnation: new SimulatedProcess(world, 'a') };
   const settings = { secrets: [], environment: {} };
-  const backups = backupsOf(own, settings as never, world, storage.clientOf(own as never));
+  const backups = backupsOf(own, settings as never, world, storage.clientOf(own));
   const registry = new RegistryStateMachine();
   Object.defineProperty(registry.leaderSide, 'isLeading', { value: true });
-  const status = () => ({ clusterId: 'c', role: 'leader', commitIndex: 0 });
-  const node = { id: 'a', appliedIndex: 0, status };
+  const status = { clusterId: 'c', role: 'leader', commitIndex: 0 };
+  const node = { id: 'a', appliedIndex: 0, status: () => status };
   backups.attach({ node: node as never, registry });
 
   const put = { type: 'put', value: randomBytes(KIB), ttlMs: 0, ephemeral: false, lock: false };

@@ -54,10 +54,11 @@ test('[LEVEL-51] an unused level waits for a day, whatever the host seems to be'
     assert.equal(serviceUpgrades(new RegistryStateMachine(), { stage }).unusedLevelMs, 86_400_000);
 });
 
+const environmentOf = (variables: HostFacts['variables']) =>
+  describeHost({ variables }).deployedOn?.environment;
+const railway = (id: string) => ({ RAILWAY_REPLICA_ID: 'r', RAILWAY_ENVIRONMENT_ID: id });
+
 test('[AUTO-22] a preview has another environment than production and its next deploy', () => {
-  const environmentOf = (variables: HostFacts['variables']) =>
-    describeHost({ variables }).deployedOn?.environment;
-  const railway = (id: string) => ({ RAILWAY_REPLICA_ID: 'r', RAILWAY_ENVIRONMENT_ID: id });
   assert.notEqual(environmentOf(railway('a')), environmentOf(railway('b')));
   const render = environmentOf({ RENDER_SERVICE_ID: 'a', IS_PULL_REQUEST: 'false' });
   assert.equal(environmentOf({ RENDER_SERVICE_ID: 'b' }), render);

@@ -83,6 +83,20 @@ test('[SWAP-2] the data stay while an older process runs, even a paused one', as
   await project.check([next]);
 });
 
+test('[SWAP-2] the data stay for a process that a rollback has started', async () => {
+  await using project = new Project();
+  const [old] = await project.serve(1);
+  const next = project.start(undefined, { HOLDFAST_STORE: 'sqlite' });
+  await project.untilWriting([next]);
+  const [back] = await project.serve(1);
+  back!.kill('SIGSTOP');
+  old!.kill('SIGKILL');
+  await until('the takeover', () => project.holder()?.pid === next.pid);
+  back!.kill('SIGCONT');
+  await project.check([next, back!]);
+  assert.doesNotMatch(next.output, /moved the data/);
+});
+
 test('[SWAP-2] three replicas change their store in a rolling deploy under load', async () => {
   await using project = new Project();
   const endpoints = await freeAddresses(3);

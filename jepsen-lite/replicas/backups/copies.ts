@@ -36,7 +36,7 @@ function startRestoredCopy({ site, storage, blue, witnesses }: BackupStage): voi
   const ancestors = ancestorsOfRestored(witnesses.at(-1)!.clusterId);
   const clusterId = `${'c'.repeat(32)}-1-${formatLineage({ bootstrappedAt: 1, ancestors })}-0`;
   const copy = { id, clusterId, incarnation: new SimulatedProcess(site.world, id) };
-  const client = storage.clientOf(copy as Parameters<typeof storage.clientOf>[0]);
+  const client = storage.clientOf(copy);
   const create: BackupStorage['create'] = (name, ...rest) => {
     if (name.startsWith('owner-'))
       site.violations.report('copy-waits', 'a restored copy claims the backups of its source');

@@ -35,7 +35,9 @@ function clusterSource({ client, target }: ClientContext, prefix: string): KeySo
 }
 
 async function backupSource(backup: string, prefix: string): Promise<KeySource> {
-  const image = await (await import('../stored-backups.ts')).imageOf(backup);
+  const { backupNamed } = await import('../stored-backups.ts');
+  const { imageOf } = await import('../../embed/find-backup.ts');
+  const image = await imageOf(await backupNamed(backup));
   function* records(): Generator<ExportedRecord> {
     for (const { key, value, ttlMs } of image.keys(utf8ToByteString(prefix))) {
       const keyBytes = byteStringToBytes(key);

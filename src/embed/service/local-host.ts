@@ -88,7 +88,10 @@ async function openShared(
     lock.checkUser();
     await stores.check(lock.servedUntil());
   }
-  const backups = await openBackups(setup, resolved, environment, setup.data === undefined);
+  const backups = await openBackups(setup, resolved, environment, {
+    hasDefaultData: setup.data === undefined,
+    isRestore: setup.restore !== undefined,
+  });
   let running: StoreNode | undefined;
   const probes = new AbortController();
   const start = startOf(local, backups, environment, () => void running?.stop());
@@ -107,15 +110,9 @@ async function openShared(
     holder: () => readHolder(path),
     lacks: (status) => lacks(resolved, status),
     obstacleTo: (holder) => obstacleTo(path, holder),
-    dial(holder, listener, own) {
-      const pin = new ClusterPin(holder.clusterId);
-      // A deploy that adds a secret stops the holder without one only once this process is ready.
-      const tls = service.hasSecret && holder.hasSecret === false ? undefined : client.tls;
-      const open = endpointsOf({ ...client, tls, own }, pin, HANDSHAKE_MS, socketTo(path, holder));
-      return open(holder.address, listener);
-    },
+    dial: dialer(local),
     async startNode(signal) {
-      const mayMove = !(await processes.hasOlder());
+      const mayMove = !(await processes.hasOtherStore());
       const servedUntil = lock.servedUntil();
       const store = await stores.prepare(servedUntil, mayMove);
       const downtime = lock.downtime();
@@ -150,12 +147,22 @@ async function openShared(
   return opened;
 }
 
+function dialer({ path, setup, client }: Local): SharedStoreHost['dial'] {
+  return (holder, listener, own) => {
+    const pin = new ClusterPin(holder.clusterId);
+    // A deploy that adds a secret stops the holder without one only once this process is ready.
+    const tls = setup.secret !== undefined && holder.hasSecret === false ? undefined : client.tls;
+    const open = endpointsOf({ ...client, tls, own }, pin, HANDSHAKE_MS, socketTo(path, holder));
+    return open(holder.address, listener);
+  };
+}
+
 /** Stops the node once the data may move. The next holder moves them. */
 async function stopForMove(node: StoreNode, processes: RunningProcesses): Promise<void> {
   const stopped = new AbortController();
   void node.stopped.then(() => stopped.abort());
   do await pause(MOVE_POLL_MS, backgroundEnvironment, stopped.signal);
-  while (!stopped.signal.aborted && (await processes.hasOlder()));
+  while (!stopped.signal.aborted && (await processes.hasOtherStore()));
   await node.stop();
 }
 

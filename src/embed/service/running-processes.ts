@@ -41,17 +41,20 @@ export class RunningProcesses {
     return () => void server.close();
   }
 
-  /** Whether an older process runs that does not name this one's store. It tidies up, too. */
-  async hasOlder(): Promise<boolean> {
-    const found = await Promise.all(namesIn(this.#folder).map((name) => this.#isOlder(name)));
+  /** Whether a process runs that does not name this one's store. It tidies up, too. */
+  async hasOtherStore(): Promise<boolean> {
+    const found = await Promise.all(
+      namesIn(this.#folder).map((name) => this.#namesOtherStore(name)),
+    );
     return found.includes(true);
   }
 
-  async #isOlder(name: string): Promise<boolean> {
+  async #namesOtherStore(name: string): Promise<boolean> {
     const [, startedAt, store] = NAME.exec(name) ?? [];
-    if (startedAt === undefined || Number(startedAt) >= this.#startedAt) return false;
+    if (startedAt === undefined) return false;
     const error = await errorOf(join(this.#folder, name));
-    if (error === 'ECONNREFUSED') this.#remove(name);
+    // A newer process may be just about to listen.
+    if (error === 'ECONNREFUSED' && Number(startedAt) < this.#startedAt) this.#remove(name);
     // The backlog of a paused process fills up.
     return (error === undefined || error === 'EAGAIN') && store !== this.#store;
   }
