@@ -1,5 +1,6 @@
 /** All families of rows, in the order in which they run. */
 import { backups, smallBackups } from './backups.ts';
+import { busy } from './busy.ts';
 import { closedGets, closedPuts } from './closed.ts';
 import { cold } from './cold.ts';
 import { distant } from './distant.ts';
@@ -38,6 +39,7 @@ export const FAMILIES: readonly Family[] = [
   embeddedPuts,
   embeddedGets,
   service,
+  busy,
   overload,
   sharedKey,
   locks,

@@ -1,28 +1,16 @@
 /** Measures the calls of each kind of process of `Holdfast.service`, beside those of Redis. */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
-import { cachedPackage } from '../cached-packages.ts';
 import type { Figures } from '../measure/figures.ts';
 import { inRounds, type Contestant, type Point } from '../measure/rounds.ts';
 import { cpuMsOfAll } from '../measure/usage.ts';
 import type { BenchOptions } from '../options.ts';
 import { measured } from '../package.ts';
-import { startRedis } from '../peers/redis.ts';
-import { responseOf } from '../run-program.ts';
-import { forkProgram, replicaVariables } from '../service/processes.ts';
-import type {
-  ServiceCall,
-  ServiceLoad,
-  ServiceRequest,
-  ServiceSpec,
-  Turn,
-} from '../service/spec.ts';
-import { end, makeWorkspace, removeWorkspace } from '../workspace.ts';
+import { ask, Deployment, replicaVariables, startRedisClient } from '../service/processes.ts';
+import type { ServiceCall, ServiceLoad, ServiceSpec, Turn } from '../service/spec.ts';
+import { makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { nameOfEarlier, type Bench, type Family } from './family.ts';
 
-const PROGRAM = fileURLToPath(new URL('../service/process.js', import.meta.url));
 /** Puts come first, since they write the keys that gets read. */
 const CALLS: readonly ServiceCall[] = ['put', 'get', 'local get', 'withLock'];
 const IN_FLIGHT = [100, 1];
@@ -34,64 +22,37 @@ const REHEARSALS = 12;
 type ServicePoint = Point & ServiceLoad;
 type Caller = Contestant<ServicePoint>;
 
-function ask<T>(child: ChildProcess, request: ServiceRequest): Promise<T> {
-  child.send(request);
-  return responseOf(child);
-}
-
-/** The processes of one system. Their processor time counts together. */
-class Deployment {
-  readonly processes: ChildProcess[] = [];
-
-  async start(spec: ServiceSpec, variables: NodeJS.ProcessEnv = {}): Promise<ChildProcess> {
-    const child = forkProgram(PROGRAM, spec, variables);
-    this.processes.push(child);
-    await responseOf(child);
-    return child;
-  }
-
-  /** @param caller a process, or a role, which is looked up in each turn */
-  contestant(name: string, caller: ChildProcess | string): Caller {
-    const measure = async (load: ServiceLoad): Promise<Figures> =>
-      this.#measure(typeof caller === 'string' ? await this.#withRole(caller) : caller, load);
-    return { name, measure, stop: async () => void (await Promise.all(this.processes.map(end))) };
-  }
-
-  async #withRole(role: string): Promise<ChildProcess> {
-    for (const child of this.processes) if ((await ask(child, 'role')) === role) return child;
-    throw new Error(`no replica is a ${role}`);
-  }
-
-  async #measure(child: ChildProcess, load: ServiceLoad): Promise<Figures> {
-    const pids = this.processes.map(({ pid }) => pid);
+/** @param caller a process, or a role, which is looked up in each turn */
+function contestantOf(system: Deployment, name: string, caller: ChildProcess | string): Caller {
+  async function measure(load: ServiceLoad): Promise<Figures> {
+    const child = typeof caller === 'string' ? await system.withRole(caller) : caller;
+    const pids = system.processes.map(({ pid }) => pid);
     const beforeMs = await cpuMsOfAll(pids);
     const { calls, tookMs } = await ask<Turn>(child, load);
     const usedMs = (await cpuMsOfAll(pids)) - beforeMs;
     return { perSecond: (1000 * calls) / tookMs, micros: (1000 * usedMs) / calls };
   }
+  return { name, measure, stop: () => system.stop() };
 }
 
 async function ofRedis(directory: string): Promise<Caller> {
-  const library = cachedPackage('ioredis', 5);
-  const port = (await freePorts(1))[0]!;
   const redis = new Deployment();
-  redis.processes.push(startRedis(directory, port));
-  return redis.contestant('redis', await redis.start({ system: 'redis', library, port }));
+  return contestantOf(redis, 'redis', await startRedisClient(redis, directory));
 }
 
 async function ofOneMachine(spec: ServiceSpec, directory: string): Promise<Caller[]> {
   const variables = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: directory };
   const machine = new Deployment();
   return [
-    machine.contestant('has the store', await machine.start(spec, variables)),
-    machine.contestant('beside it', await machine.start(spec, variables)),
+    contestantOf(machine, 'has the store', await machine.start(spec, variables)),
+    contestantOf(machine, 'beside it', await machine.start(spec, variables)),
   ];
 }
 
 async function ofReplicas(spec: ServiceSpec): Promise<Caller[]> {
   const replicas = new Deployment();
   await Promise.all((await replicaVariables()).map((variables) => replicas.start(spec, variables)));
-  return ['leader', 'follower'].map((role) => replicas.contestant(role, role));
+  return ['leader', 'follower'].map((role) => contestantOf(replicas, role, role));
 }
 
 async function ofBuild(library: string, directory: string): Promise<Caller[]> {

@@ -4,9 +4,10 @@ import { randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import type * as Library from '../../src/index.ts';
-import type { ServiceCall, ServiceRequest, ServiceSpec, Turn } from './spec.ts';
+import type { BusyReport, ServiceCall, ServiceRequest, ServiceSpec, Turn } from './spec.ts';
 
 const VALUE = 'v'.repeat(256);
+const TIMED_KEYS = 100;
 const LOCK_TTL_MS = 10_000;
 const RELEASE = "return redis.call('get', KEYS[1]) == ARGV[1] and redis.call('del', KEYS[1])";
 
@@ -49,8 +50,41 @@ const spec: ServiceSpec = JSON.parse(process.argv[2] ?? '');
 const system =
   spec.system === 'redis' ? ofRedis(spec.library, spec.port) : await ofHoldfast(spec.library);
 
-async function responseTo(request: ServiceRequest): Promise<Turn | string> {
+const cell = new Int32Array(new SharedArrayBuffer(4));
+let timed: Promise<{ readonly call: ServiceCall; readonly ms: number; hasFailed: boolean }>[] = [];
+
+function beginTimed(call: ServiceCall): void {
+  const beganMs = performance.now();
+  const result = (hasFailed: boolean) => () => ({
+    call,
+    ms: performance.now() - beganMs,
+    hasFailed,
+  });
+  const key = `${process.pid}/${timed.length % TIMED_KEYS}`;
+  timed.push(system[call](key).then(result(false), result(true)));
+}
+
+async function report(): Promise<BusyReport> {
+  const results = await Promise.all(timed);
+  timed = [];
+  const found: BusyReport = {};
+  for (const kind of new Set(results.map(({ call }) => call))) {
+    const own = results.filter(({ call }) => call === kind);
+    found[kind] = {
+      meanMs: own.reduce((sum, { ms }) => sum + ms, 0) / own.length,
+      failed: own.filter(({ hasFailed }) => hasFailed).length,
+      rssMiB: process.memoryUsage.rss() / 2 ** 20,
+    };
+  }
+  return found;
+}
+
+async function responseTo(request: ServiceRequest): Promise<Turn | BusyReport | string | void> {
   if (request === 'role') return system.role();
+  if (request === 'report') return await report();
+  // It sleeps, so that the processes act as if each had a core.
+  if ('blockMs' in request) return void Atomics.wait(cell, 0, 0, request.blockMs);
+  if ('timed' in request) return beginTimed(request.timed);
   const call = system[request.call];
   const keys = Array.from({ length: request.inFlight }, (_, worker) => `key/${worker}`);
   const beganMs = performance.now();
@@ -64,7 +98,7 @@ async function responseTo(request: ServiceRequest): Promise<Turn | string> {
 }
 
 process.on('message', (request: ServiceRequest) => {
-  void responseTo(request).then((response) => process.send!(response));
+  void responseTo(request).then((response) => response === undefined || process.send!(response));
 });
 process.on('disconnect', () => process.exit());
 process.send!('ready');

@@ -1,9 +1,15 @@
 /** Starts the processes of a service. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
-import { adopt } from '../workspace.ts';
+import { cachedPackage } from '../cached-packages.ts';
+import { startRedis } from '../peers/redis.ts';
+import { responseOf } from '../run-program.ts';
+import { adopt, end } from '../workspace.ts';
+import type { ServiceRequest, ServiceSpec } from './spec.ts';
 
+const PROGRAM = fileURLToPath(new URL('process.js', import.meta.url));
 const REPLICAS = 3;
 
 export function forkProgram(
@@ -25,4 +31,38 @@ export async function replicaVariables(): Promise<NodeJS.ProcessEnv[]> {
     HOLDFAST_SECRET: secret,
     HOLDFAST_LISTEN: address,
   }));
+}
+
+export function ask<T>(child: ChildProcess, request: ServiceRequest): Promise<T> {
+  child.send(request);
+  return responseOf(child);
+}
+
+/** Processes that run `process.ts`, with the server that they call. */
+export class Deployment {
+  readonly processes: ChildProcess[] = [];
+
+  async start(spec: ServiceSpec, variables: NodeJS.ProcessEnv = {}): Promise<ChildProcess> {
+    const child = forkProgram(PROGRAM, spec, variables);
+    this.processes.push(child);
+    await responseOf(child);
+    return child;
+  }
+
+  async withRole(role: string, among: ChildProcess[] = this.processes): Promise<ChildProcess> {
+    for (const child of among) if ((await ask(child, 'role')) === role) return child;
+    throw new Error(`no replica is a ${role}`);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.processes.map(end));
+  }
+}
+
+/** Starts Redis, and resolves to a process that calls it. */
+export async function startRedisClient(all: Deployment, directory: string): Promise<ChildProcess> {
+  const library = cachedPackage('ioredis', 5);
+  const port = (await freePorts(1))[0]!;
+  all.processes.push(startRedis(directory, port));
+  return await all.start({ system: 'redis', library, port });
 }

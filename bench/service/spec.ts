@@ -1,4 +1,4 @@
-/** The messages between the row `service` and its processes. */
+/** The messages between the rows `service` and `busy`, and their processes. */
 
 export type ServiceSpec =
   | { readonly system: 'holdfast'; readonly library: string }
@@ -17,5 +17,18 @@ export interface Turn {
   readonly tookMs: number;
 }
 
-/** The response to a load is a `Turn`, and that to `role` the role of the own node. */
-export type ServiceRequest = ServiceLoad | 'role';
+/** The figures of each kind of timed call since the last report. */
+export type BusyReport = Partial<
+  Record<ServiceCall, Record<'meanMs' | 'failed' | 'rssMiB', number>>
+>;
+
+/**
+ * The response to a load is a `Turn`, that to `role` the role of the own node, and that to `report`
+ * a `BusyReport`. Blocking the thread, and beginning a timed call, have no response.
+ */
+export type ServiceRequest =
+  | ServiceLoad
+  | 'role'
+  | 'report'
+  | { readonly blockMs: number }
+  | { readonly timed: ServiceCall };

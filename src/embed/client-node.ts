@@ -167,15 +167,17 @@ export abstract class ClientNode implements HoldfastNode {
     return this.stop();
   }
 
+  /** Returns the endpoints of a replica's client, its own first. */
+  protected addressesOf(members: readonly { readonly address: string }[]): string[] {
+    return [...new Set([this.address, ...members.map(({ address }) => address)])];
+  }
+
   /** Creates a replica's client. It follows the leader, so sessions outlive changes of role. */
   protected connect(
     members: () => readonly { readonly address: string }[],
     settings: Omit<ConnectSettings, 'endpoints' | 'discovery' | 'login'>,
   ): HoldfastClient {
-    const discovery = (): Promise<string[]> => {
-      const addresses = members().map(({ address }) => address);
-      return Promise.resolve([...new Set([this.address, ...addresses])]);
-    };
+    const discovery = (): Promise<string[]> => Promise.resolve(this.addressesOf(members()));
     const { connect, client: environment } = this.#parts.environment;
     const client = connect({
       ...settings,

@@ -174,6 +174,7 @@ const SERVICE_NAMES = optionNames<ServiceOptions>({
   ...ofService,
   endpoints: true,
   data: true,
+  thread: true,
   user: true,
   password: true,
   token: true,

@@ -17,6 +17,7 @@ import { exposureCheck, isLocalOnly, type SecretOptions } from './exposure.ts';
 import { onDemand } from './on-demand.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { awaitOwnName, listenAtOwnAddress } from './own-address.ts';
+import { programThread } from './program-thread.ts';
 
 type AddressOption = 'id' | 'listen' | 'advertise' | 'peers' | 'routes';
 
@@ -80,14 +81,10 @@ export async function openHttpListener(
   const enter = (phase: (server: HttpApiServer) => void): void =>
     servers.forEach((enterPhase = phase));
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
-    const http = await onDemand.http();
-    const server = new http.HttpApiServer({ names, log, etcdVersion, ...more });
+    const { server, handler } = await createServer({ names, log, etcdVersion, ...more });
     servers.push(server);
     enterPhase?.(server);
-    return (socket, rejection) => {
-      if (rejection === undefined) server.serve(socket);
-      else http.rejectRequests(socket, rejection);
-    };
+    return handler;
   };
   const shown = binding.type !== 'off' && binding.hasPage ? 'page' : 'programs';
   let onHttp: HttpListener['onHttp'];
@@ -130,6 +127,18 @@ export async function openHttpListener(
       connections.flushLog();
     },
   };
+}
+
+async function createServer(
+  options: HttpApiOptions,
+): Promise<{ server: HttpApiServer; handler: HttpHandler }> {
+  const http = await onDemand.http();
+  const server = new http.HttpApiServer({ beforeProbe: programThread.ask, ...options });
+  const handler: HttpHandler = (socket, rejection) => {
+    if (rejection === undefined) server.serve(socket);
+    else http.rejectRequests(socket, rejection);
+  };
+  return { server, handler };
 }
 
 /** Most services never show their page, so they do not load its code. */

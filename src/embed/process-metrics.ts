@@ -3,6 +3,7 @@ import { getHeapStatistics } from 'node:v8';
 import { lacksDescriptors } from '../base/index.ts';
 import { workMetrics } from '../client/calls/work-metrics.ts';
 import { counter, gauge, type Metric, type Sample } from '../metrics/index.ts';
+import { programThread } from './program-thread.ts';
 
 /**
  * @param certificateEnd when the node's certificate expires, in ms since 1970; undefined without
@@ -38,7 +39,7 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
         'first, in seconds since 1970. Absent without TLS.',
       certificateEnd === undefined ? [] : [{ value: certificateEnd / 1000 }],
     ),
-    ...workMetrics(),
+    ...(programThread.workMetrics ?? workMetrics()),
   ];
 }
 

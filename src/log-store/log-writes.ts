@@ -1,8 +1,10 @@
 /**
  * Chooses the thread for the durable writes of one log. The thread pool reports a result in the
  * next iteration of the event loop. With iterations of 0.6 s, that made a follower's put take 4.5 s
- * instead of 3.2. So a busy process writes in a `DiskThread`, and waits for it briefly.
+ * instead of 3.2. So a busy process writes in a `DiskThread`, and waits for it briefly. So does one
+ * whose own work fills the pool: behind 30 hashes of passwords, a put took 1.4 s.
  */
+import { fstat } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { alarms, machineClock } from '../system/index.ts';
 import { DiskThread, type DiskTask } from './disk-thread.ts';
@@ -13,13 +15,19 @@ const LATE_WRITES = 2;
 const LATE_MS = 200;
 /** The thread ends after this time without a stall of the event loop. */
 const CALM_MS = 5_000;
+/** The pool is full if a write, and then an empty task, each leave the loop idle this long. */
+const QUEUED_MS = 50;
+/** Bursts recur, and the first write of each would wait again. */
+const POOL_CALM_MS = 600_000;
 /** A slow disk blocks the program for at most this share of the time, and this long at once. */
 const WAIT_SHARE = 0.1;
 const MAX_WAIT_MS = 50;
+const STDIN = 0;
 const NO_BYTES = new Uint8Array(0);
 
 export class LogWrites {
   #lateWrites = 0;
+  #poolFullAtMs = -Infinity;
   #thread: DiskThread | undefined;
   /** The waits so far have used up the share of the time before this. */
   #spentUntilMs = -Infinity;
@@ -52,9 +60,30 @@ export class LogWrites {
     const idleBeforeMs = performance.nodeTiming.idleTime;
     await write;
     const tookMs = machineClock.now() - begunAtMs;
-    const isLate = tookMs >= LATE_MS && performance.nodeTiming.idleTime - idleBeforeMs < tookMs / 4;
-    this.#lateWrites = isLate ? this.#lateWrites + 1 : 0;
-    if (this.#lateWrites < LATE_WRITES || this.#thread !== undefined) return;
+    const idleMs = performance.nodeTiming.idleTime - idleBeforeMs;
+    this.#lateWrites = tookMs >= LATE_MS && idleMs < tookMs / 4 ? this.#lateWrites + 1 : 0;
+    if (this.#lateWrites >= LATE_WRITES) this.#startThread();
+    else if (idleMs >= QUEUED_MS) this.#checkPool();
+  }
+
+  /** A slow disk gains nothing from the thread, so this times a task that needs no disk. */
+  #checkPool(): void {
+    const idleBeforeMs = performance.nodeTiming.idleTime;
+    const check = (): void => {
+      if (performance.nodeTiming.idleTime - idleBeforeMs < QUEUED_MS) return;
+      this.#poolFullAtMs = machineClock.now();
+      this.#startThread();
+    };
+    // The task may wait for seconds, and the next write should already have the thread.
+    const cancel = alarms.set(2 * QUEUED_MS, check, true);
+    fstat(STDIN, () => {
+      cancel();
+      check();
+    });
+  }
+
+  #startThread(): void {
+    if (this.#thread !== undefined) return;
     this.#thread = new DiskThread();
     this.#closeWhenCalm(this.#thread);
   }
@@ -62,7 +91,9 @@ export class LogWrites {
   #closeWhenCalm(thread: DiskThread): void {
     const sinceMs = machineClock.now();
     const check = (): void => {
-      if (thread.hasTask || alarms.stallSince(sinceMs) > 0) return this.#closeWhenCalm(thread);
+      const isPoolInDoubt = machineClock.now() - this.#poolFullAtMs < POOL_CALM_MS;
+      if (thread.hasTask || isPoolInDoubt || alarms.stallSince(sinceMs) > 0)
+        return this.#closeWhenCalm(thread);
       thread.close();
       this.#thread = undefined;
     };

@@ -343,6 +343,7 @@ export const OTHER_VARIABLES: Readonly<Record<string, readonly Reader[]>> = {
   // The secret is no setting, so that nothing can print it.
   HOLDFAST_SECRET: ['serve', 'local', 'replica', 'client', 'commands'],
   HOLDFAST_ENDPOINTS: ['client', 'commands'],
+  HOLDFAST_THREAD: ['local', 'replica'],
   HOLDFAST_USER: ['commands'],
   HOLDFAST_PASSWORD_FILE: ['commands'],
   HOLDFAST_USER_TOKEN_FILE: ['commands'],

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, before, describe, test } from 'node:test';
@@ -191,6 +191,26 @@ function testStandalone(project) {
     const expected = ['.next', 'node_modules', 'package.json', 'server.js'];
     assert.deepEqual(readdirSync(moved).toSorted(), expected);
     await checkLock(project, project.production.replace(/node_mod.*/, `node ${moved}/server.js`));
+  });
+
+  test('a thread is rejected in the bundle, and works with the remedy', async () => {
+    const line = `HOLDFAST_THREAD=true ${project.production}`;
+    const bundled = await project.start(
+      line.replace(/node_mod.*/, `node ${join(directory, 'standalone')}/server.js`),
+    );
+    await bundled.prints(/is not beside Holdfast's code.*For Next.js/);
+    killCommands();
+    const page = readFileSync('docs/developers/how-to/nextjs.md', 'utf8');
+    const remedy = page.match(/(?<=`)\w+(Packages|Includes): .*(?=`$)/gm).join();
+    project.edit('next.config.mjs', '{', `{ ${remedy},`);
+    try {
+      (await project.run('next build')).assertQuiet();
+      const moved = join(directory, 'standalone-with-thread');
+      renameSync(join(project.directory, '.next/standalone'), moved);
+      await checkLock(project, line.replace(/node_mod.*/, `node ${moved}/server.js`));
+    } finally {
+      project.edit('next.config.mjs', ` ${remedy},`, '');
+    }
   });
 
   test('one word swaps the store, in development and in a standalone server', () =>

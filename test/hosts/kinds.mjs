@@ -21,7 +21,12 @@ const CLOUD_RUN = { signs: { K_SERVICE: 'shop' }, graceMs: 10_000 };
 export const KINDS = {
   'Compose, web and worker': { ...DOCKER, variables: VOLUME, size: 2, deploy: 'stopFirst' },
   'Compose, replicas': { ...DOCKER, ...COMPOSE_REPLICAS, killsAll: true },
-  "Compose, the manual's file": { ...COMPOSE_REPLICAS, graceMs: 30_000 },
+  "Compose, the manual's file": {
+    variables: VOLUME,
+    size: 3,
+    deploy: 'stopFirst',
+    graceMs: 30_000,
+  },
   'Kamal, one': { ...DOCKER, variables: VOLUME, size: 1, deploy: 'overlap' },
   'Kamal, several': { ...DOCKER, variables: VOLUME, size: 2, deploy: 'overlap' },
   'Fly.io, one': { ...FLY, variables: VOLUME, size: 1, deploy: 'inPlace' },

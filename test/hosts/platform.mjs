@@ -10,6 +10,7 @@ import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { until } from '../../dist/test/support/until.js';
+import { THREAD_VARIABLE } from '../../dist/test/support/thread-variable.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const GATEWAY = '10.77.0.1';
@@ -110,7 +111,12 @@ export class Container {
       '--kill-child',
       '--mount-proc',
     ];
-    const env = { PATH: process.env.PATH, NODE_ENV: 'production', ...variables };
+    const env = {
+      PATH: process.env.PATH,
+      NODE_ENV: 'production',
+      ...THREAD_VARIABLE,
+      ...variables,
+    };
     this.#child = spawn('nsenter', [...around, ...command], { cwd, env });
     for (const input of [this.#child.stdout, this.#child.stderr])
       createInterface({ input }).on('line', (line) => this.#logged(line));

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { pbkdf2 } from 'node:crypto';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { promisify } from 'node:util';
 import { DiskThread } from '../../src/log-store/disk-thread.ts';
 import { LogWrites } from '../../src/log-store/index.ts';
 import { until } from '../support/until.ts';
@@ -52,4 +54,16 @@ test('[BUSY-8] the thread reports results after the wait too, and errors with co
   const readOnly = openSync(path, 'r');
   t.after(() => closeSync(readOnly));
   for (const waitMs of [0, 5_000]) await assert.rejects(run(readOnly, waitMs), { code: 'EBADF' });
+});
+
+test("[BUSY-20] writes stop queueing behind the program's work in the thread pool", async (t) => {
+  const { file } = newFile(t);
+  const writes = new LogWrites();
+  const peak = new AbortController();
+  const hash = async (): Promise<void> => {
+    while (!peak.signal.aborted) await promisify(pbkdf2)('password', 'salt', 100_000, 32, 'sha256');
+  };
+  const logins = Array.from({ length: 16 }, hash);
+  t.after(() => (peak.abort(), Promise.all(logins)));
+  await until('a write ends at once', () => endsAtOnce(writes.write(file, Buffer.from('a'), 0)));
 });

@@ -57,7 +57,7 @@ export class SimulatedWorker extends EventEmitter {
     const link = new WorkerLink(environment, log, false);
     // A read would block in real time. Without peers, the program opens no socket for a detour.
     const read = link.read.bind(link);
-    link.read = ((name) => (name === 'peers' ? undefined : read(name))) as typeof read;
+    link.read = (name) => (name === 'peers' ? undefined : read(name));
     return new ThreadNode(environment, link, await link.start(undefined), settings);
   }
 

@@ -7,6 +7,7 @@ import type { AutoBackups } from '../../backups/index.ts';
 import { HoldfastError, type StopPlan } from '../../base/index.ts';
 import { connectWith, routeOf } from '../../client/connect.ts';
 import type { Route } from '../../client/link/link.ts';
+import type { OwnNode } from '../../client/link/own-endpoint.ts';
 import {
   systemClientEnvironment,
   type BackupOptions,
@@ -41,7 +42,13 @@ const CHECK_STORAGE_MS = 1_000;
 const MAX_HOST_CHARS = 50;
 const RANDOM_CHARS = 8;
 
-export async function startReplica(given: ReplicaSetup): Promise<ClientNode & { route: Route }> {
+export interface ReplicaRoute extends Route {
+  readonly replica: { readonly own: OwnNode; readonly addresses: () => readonly string[] };
+}
+
+export async function startReplica(
+  given: ReplicaSetup,
+): Promise<ClientNode & { route: ReplicaRoute }> {
   const { signal } = given;
   const discovery = resolveDiscovery(given);
   const registry = registrySettings(given.registry ?? {});
@@ -152,11 +159,7 @@ class ReplicaNode extends ClientNode {
       clusterId: replica.clusterId,
       tls: this.#listeners.tls,
       registry: this.#settings,
-      own: {
-        address: this.address,
-        open: (events, program) =>
-          this.#process.served?.server.service.openOwnChannel(events, program),
-      },
+      own: this.#own,
     });
     this.jobs.hasBackups = this.#listeners.backups !== undefined;
     this.jobs.isEphemeral = this.#discovery.isEphemeral;
@@ -178,8 +181,15 @@ class ReplicaNode extends ClientNode {
     );
   }
 
-  get route(): Route {
-    return routeOf(this.client);
+  get #own(): OwnNode {
+    const open: OwnNode['open'] = (events, program) =>
+      this.#process.served?.server.service.openOwnChannel(events, program);
+    return { address: this.address, open };
+  }
+
+  get route(): ReplicaRoute {
+    const addresses = () => this.addressesOf(this.#process.replica.members);
+    return { ...routeOf(this.client), replica: { own: this.#own, addresses } };
   }
 
   status(): NodeStatus {

@@ -49,6 +49,12 @@ export interface ServiceOptions
     | ((directory: string) => LogStore)
     | LogStore
     | undefined;
+  /**
+   * Runs the node in a Worker, so that a busy event loop delays only this process's own calls. It
+   * takes no `machines`, and no function or instance as `store`, `discover` or `backups`. A client
+   * ignores it.
+   */
+  readonly thread?: boolean | undefined;
   /** As in `Holdfast.start`, but on by default. The signals are taken from the start on. */
   readonly shutdown?: boolean | ShutdownOptions;
 }

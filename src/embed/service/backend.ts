@@ -1,18 +1,23 @@
 /** What a service needs from the place where its data live. */
 import type { ErrorCode, HoldfastError, StopPlan, StopSettings } from '../../base/index.ts';
 import type { Route } from '../../client/link/link.ts';
+import type { NodeStatus } from '../../node/index.ts';
+import type { ReplicaRoute } from '../replica/replica-node.ts';
 import type { StartedRegistry } from '../registry-node.ts';
 import type { ServiceStatus } from './api.ts';
 
 /** What a service uses of a node that runs in its process. */
 export interface NodeView extends Pick<
   StartedRegistry,
-  'status' | 'metrics' | 'renewCertificates' | 'leading'
+  'metrics' | 'renewCertificates' | 'leading'
 > {
+  /** Returns undefined if the node is in a Worker, and that runs none at present. */
+  status(): NodeStatus | undefined;
   readonly localMachines: Pick<StartedRegistry['localMachines'], 'registry'>;
 }
 
-export type HostedNode = NodeView & Pick<StartedRegistry, 'address' | 'stop' | 'stopped'>;
+export type HostedNode = Omit<NodeView, 'status'> &
+  Pick<StartedRegistry, 'address' | 'status' | 'stop' | 'stopped'>;
 
 export interface BackendEvents {
   /** Aborts a start that still waits. */
@@ -28,6 +33,8 @@ export interface OpenBackend extends Route {
   readonly failed?: Promise<HoldfastError | undefined>;
   /** Names this process in the list of workers, in place of its program and pid. */
   readonly nodeId?: string;
+  /** What a replica's client on another thread needs. */
+  readonly replica?: ReplicaRoute['replica'];
   readonly announceLeaving?: (handOverMs: number) => void;
   readonly hurryBackups?: () => void;
   /** Hands the data over, and closes everything. */

@@ -13,6 +13,7 @@ import { asClient } from './client-backend.ts';
 import { backgroundEnvironment } from './lifetime.ts';
 import { ANY_PORT, asLocal } from './local-backend.ts';
 import { describeRecovery, replicaStore } from './replica-store.ts';
+import { inThread } from './thread-backend.ts';
 import { checkStoreOption, storeForChecks } from './store-option.ts';
 
 /**
@@ -21,14 +22,24 @@ import { checkStoreOption, storeForChecks } from './store-option.ts';
  */
 export function backendOf(
   name: string,
-  options: ServiceOptions,
+  { thread = false, ...options }: ServiceOptions,
   log: NodeLogger,
   isServer: boolean,
 ): Backend {
-  if (options.endpoints !== undefined) return asClient(clientSettings(name, options, log));
+  const client = (): ConnectSettings => clientSettings(name, options, log);
+  if (options.endpoints !== undefined) return asClient(client());
+  if (typeof thread !== 'boolean') {
+    throw new HoldfastError(
+      'invalid-argument',
+      'thread must be true or false: a service starts its own Worker',
+    );
+  }
   checkStoreOption(options.store);
-  if (options.discover !== 'local') return asReplica(name, options, log);
-  return asLocal(clientSettings(name, options, log), options, log, isServer);
+  const backend =
+    options.discover === 'local'
+      ? asLocal(client(), options, log, isServer)
+      : asReplica(name, options, log);
+  return thread ? inThread(backend, client(), options) : backend;
 }
 
 function clientSettings(

@@ -11,14 +11,22 @@ export interface Script {
   readonly version: number;
 }
 
-/** Returns the script that has called `entry`. One without a known file never changes. */
-export function callerOf(entry: (...args: never[]) => unknown, skipped = 0): Script {
+type Entry = (...args: never[]) => unknown;
+
+/** Returns the place from which `entry` was called, or that of a caller further up. */
+export function callSiteOf(entry: Entry, skipped = 0): NodeJS.CallSite | undefined {
   const prepareStackTrace: unknown = Reflect.get(Error, 'prepareStackTrace');
   const trace: { stack?: NodeJS.CallSite | undefined } = {};
   Reflect.set(Error, 'prepareStackTrace', (_: Error, sites: NodeJS.CallSite[]) => sites[skipped]);
   Error.captureStackTrace(trace, entry);
   const { stack: site } = trace;
   Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
+  return site;
+}
+
+/** Returns the script that has called `entry`. One without a known file never changes. */
+export function callerOf(entry: Entry, skipped = 0): Script {
+  const site = callSiteOf(entry, skipped);
   try {
     const file = sourceOf(site!);
     return { file, version: statSync(file).mtimeMs };

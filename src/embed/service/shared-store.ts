@@ -5,15 +5,14 @@
  */
 import { backoffMs, FIRST_LEVEL, HoldfastError, messageOf, supports } from '../../base/index.ts';
 import { WrongProgramError, type LogLevel } from '../../base/index.ts';
-import { SILENCE_MS } from '../../client/link/connection.ts';
-import { rejectionCode, statusIn, type EndpointEvents, type Link } from '../../client/link/link.ts';
+import { rejectionCode, statusIn, type EndpointEvents } from '../../client/link/link.ts';
 import type { OwnNode } from '../../client/link/own-endpoint.ts';
-import { RetryingLink } from '../../client/link/retrying-link.ts';
-import type { ClientEnvironment } from '../../client/time/environment.ts';
+import type { RetryingLink } from '../../client/link/retrying-link.ts';
 import type { Channel, StatusReport } from '../../protocol/index.ts';
 import { onAbort } from '../../system/index.ts';
 import type { StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, HostedNode, OpenBackend } from './backend.ts';
+import { sharedLink, type SharedLinkOptions } from './shared-link.ts';
 import type { Holder } from '../../log-store/lock/holder-file.ts';
 
 export type StoreNode = HostedNode &
@@ -26,22 +25,17 @@ export interface StoreLock {
 }
 
 /** The machine around a shared store. A simulation replaces it. */
-export interface SharedStoreHost {
+export interface SharedStoreHost extends SharedLinkOptions {
   /** The name of the service. */
   readonly name: string;
   readonly hasSecret?: boolean;
   /** Names what this process lacks to take over from a node with that status, if anything. */
   readonly lacks?: (status: StatusReport) => string | undefined;
-  /** The data directory, for messages. */
-  readonly path: string;
-  readonly environment: ClientEnvironment;
-  readonly maxInFlight: number;
   readonly log: (level: LogLevel, line: string) => void;
   /** Resolves to undefined if another process has the lock. */
   readonly lock: () => Promise<StoreLock | undefined>;
   /** Resolves when the node takes calls. */
   readonly startNode: (signal: AbortSignal) => Promise<StoreNode>;
-  readonly renewOffline?: Link['renewOffline'];
   readonly holder: () => Holder | undefined;
   /** Names what may keep this process from reaching a holder that works, if anything. */
   readonly obstacleTo?: (holder: Holder) => string | undefined;
@@ -59,9 +53,6 @@ type Role =
   | { readonly type: 'holder'; readonly tried: Promise<void>; readonly over: Promise<void> };
 
 const CLIENT: Role = { type: 'client', notBeforeMs: -Infinity };
-const CONNECT_TIMEOUT_MS = 1_000;
-/** Bounds the time from a new holder's start to the others' next call. */
-const REDIAL = { firstMs: 10, maxMs: 50 };
 const RESTART = { firstMs: 250, maxMs: 10_000 };
 /** A holder that cannot be reached for this long is named in the log. */
 const STALLED_MS = 2_000;
@@ -113,17 +104,7 @@ class SharedStore implements OpenBackend {
     this.#host = host;
     this.#events = events;
     this.failed = new Promise((resolve) => (this.#onFailed = resolve));
-    const link = new RetryingLink({
-      endpoints: [host.path],
-      open: this.open,
-      environment: host.environment,
-      followLeader: false,
-      maxInFlight: host.maxInFlight,
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      silenceMs: SILENCE_MS,
-      redial: REDIAL,
-    });
-    this.link = Object.assign(link, { renewOffline: host.renewOffline });
+    this.link = sharedLink(host, this.open);
   }
 
   readonly open = (_address: string, events: EndpointEvents): Channel => {

@@ -2,6 +2,7 @@
 import { HoldfastError, parseAddresses, type LogLevel } from '../../base/index.ts';
 import type { StoreKind } from '../../log-store/data-directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
+import { parseSwitch } from '../../protocol/validation.ts';
 import { optionsOf } from '../../settings/options.ts';
 import { readVariables, warnOfIgnoredVariables } from '../../settings/service-variables.ts';
 import { FLAG_NAMES, FLAGS } from '../../settings/table.ts';
@@ -46,6 +47,7 @@ export function withVariables(
   const values = readVariables(open, variables, warn);
   Object.assign(options, optionsOf(values), values.data && { data: values.data });
 
+  if (variables['HOLDFAST_THREAD']?.trim()) options['thread'] ??= threadIn(variables, warn);
   // With a secret, a service without the option serves the page.
   if (values['http-page'] === false) options['http'] ??= false;
   if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
@@ -63,6 +65,13 @@ export function withVariables(
     else if (mode === undefined) options['data'] ??= temporaryFolder();
   }
   return { insecure: false, ...options };
+}
+
+/** Services before 0.8.0 started with any value. */
+function threadIn(variables: Variables, warn: Warn): boolean {
+  const isOn = parseSwitch(variables['HOLDFAST_THREAD']!.trim());
+  if (isOn === undefined) warn('HOLDFAST_THREAD has no effect: it must be true or false');
+  return isOn === true;
 }
 
 /** HOLDFAST_STORE may be set for `serve`, so a value that does not suit this process only warns. */

@@ -58,12 +58,18 @@ export type NodeMethods = Pick<
   | 'log'
 >;
 
-/** The asynchronous calls that the program makes to the node's thread. */
-export interface NodeCalls {
-  start(): Promise<StartedNode>;
+/** The calls that every Worker with a node serves. */
+export interface WorkerCalls<Started> {
+  start(): Promise<Started>;
   abortStart(): void;
   /** Reports leaderships until the node has ended. Resolves to the error that stopped it. */
   run(): Promise<SentError | undefined>;
+  /** Stops the node within what the program's thread has left of the plan. */
+  stop(plan: StopPlan): Promise<void>;
+}
+
+/** The asynchronous calls that the program makes to the node's thread. */
+export interface NodeCalls extends WorkerCalls<StartedNode> {
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
   openChannel(port: MessagePort): void;
   /**
@@ -73,8 +79,6 @@ export interface NodeCalls {
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   announceLeaving(handOverMs: number): void;
   hurryBackups(): void;
-  /** Stops the node within what the program's thread has left of the plan. */
-  stop(plan: StopPlan): Promise<void>;
 }
 
 /** The synchronous calls to the node's thread. The program's thread blocks until they return. */
@@ -100,4 +104,9 @@ export interface ProgramCalls {
    */
   leadership(term: number | undefined, number: number): void;
   ping(): void;
+}
+
+/** The samples of an instrument are a getter, which a message would leave out. */
+export function plainMetrics(metrics: readonly Metric[]): Metric[] {
+  return metrics.map(({ name, help, type, samples }) => ({ name, help, type, samples }));
 }

@@ -12,7 +12,7 @@ import type { LeadingNode } from '../leaderships.ts';
 import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
 import type { Stoppable } from '../node-stop.ts';
 import type { HoldfastNode, RegistryNodeSetup } from '../registry-node.ts';
-import type { Hello, NodeCalls, NodeMethods } from './contract.ts';
+import { plainMetrics, type Hello, type NodeCalls, type NodeMethods } from './contract.ts';
 import type { NodeReads, ProgramCalls, StartedNode } from './contract.ts';
 import type { ThreadClock } from './environment.ts';
 import { HandlerWatch } from './handler-watch.ts';
@@ -152,9 +152,7 @@ export class NodeHost implements NodeCalls {
 function readsOf({ node, server, peers }: ServedNode): NodeReads {
   return {
     status: () => node.status(),
-    // The samples of an instrument are a getter, which a message would leave out.
-    metrics: () =>
-      node.metrics().map(({ name, help, type, samples }) => ({ name, help, type, samples })),
+    metrics: () => plainMetrics(node.metrics()),
     logLevel: () => node.logLevel,
     certificateExpiresAt: () => node.certificateExpiresAt,
     nodeKeys: () => server?.service.nodeKeys,

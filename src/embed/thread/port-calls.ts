@@ -4,7 +4,7 @@ import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { ErrorCode, HoldfastErrorOptions } from '../../base/index.ts';
 import { machineClock } from '../../system/index.ts';
 
-type Functions<T> = { readonly [Name in keyof T]: (...args: never[]) => unknown };
+export type Functions<T> = { readonly [Name in keyof T]: (...args: never[]) => unknown };
 
 /** An error as plain data, since a copy between threads loses its class and its fields. */
 export interface SentError extends HoldfastErrorOptions {
@@ -95,6 +95,11 @@ export class PortCalls<Theirs extends Functions<Theirs>> {
   /** Calls a function without waiting for its result. */
   notify<Name extends keyof Theirs & string>(name: Name, ...args: Parameters<Theirs[Name]>): void {
     this.#post({ id: 0, name, args });
+  }
+
+  /** Lets the process exit although the port is open. */
+  unref(): void {
+    this.#port.unref();
   }
 
   close(): void {

@@ -2,8 +2,7 @@
  * The node's leadership in memory that both threads share, so that it is current even while one of
  * them is blocked. It has deadlines: a Worker that is stuck cannot report that it was replaced.
  */
-import type { LeaderLease } from '../../node/index.ts';
-import type { EmbeddedNode } from '../embedded-node.ts';
+import type { LeaderLease, NodeStatus } from '../../node/index.ts';
 import type { Leaderships, LeadingNode } from '../leaderships.ts';
 import type { ThreadClock } from './environment.ts';
 
@@ -28,7 +27,7 @@ type Report = (term: number | undefined, number: number) => void;
  * @param ownTimeoutMs the node's election timeout, used if the cluster has no common one
  */
 export function shareLeadership(
-  node: Pick<EmbeddedNode, 'status'> & LeadingNode,
+  node: LeadingNode & { status(): NodeStatus | undefined },
   ownTimeoutMs: number,
   { clock, memory, report }: { clock: ThreadClock; memory: BigInt64Array; report: Report },
 ): void {
@@ -37,7 +36,7 @@ export function shareLeadership(
   let leaseEnd = 0;
   let cancelRenewal: (() => void) | undefined;
   const renew = (): void => {
-    const timeoutMs = node.status().membership?.electionTimeoutMs ?? ownTimeoutMs;
+    const timeoutMs = node.status()?.membership?.electionTimeoutMs ?? ownTimeoutMs;
     const intervalMs = timeoutMs / RENEWALS_PER_TIMEOUT;
     Atomics.store(memory, STUCK, BigInt(clock.sharedNow() + Math.ceil(intervalMs + timeoutMs)));
     cancelRenewal = clock.timers.setDeadline(intervalMs, renew);

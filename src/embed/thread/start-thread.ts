@@ -51,7 +51,7 @@ export async function startThreadNode(options: ThreadOptions): Promise<HoldfastN
 }
 
 /** @throws HoldfastError `invalid-argument` unless the Worker is new */
-function environmentWith(worker: Worker, log: NodeLogger): ProgramEnvironment {
+export function environmentWith(worker: Worker, log: NodeLogger): ProgramEnvironment {
   if (!(worker instanceof Worker) || worker.threadId < 0 || used.has(worker)) {
     const rule = "a new Worker is expected, like new Worker(new URL('node.js', import.meta.url))";
     throw new HoldfastError('invalid-argument', `thread: ${rule}. ${SERVE}`);

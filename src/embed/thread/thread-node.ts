@@ -1,6 +1,5 @@
 /** The calls of a node that runs in a Worker, on the program's thread. */
 import { HoldfastError, workerLimitMs, type StopPlan } from '../../base/index.ts';
-import { workMetrics } from '../../client/calls/work-metrics.ts';
 import { embeddedRegistry, othersOverTcp, type EmbeddedParts } from '../../client/embedded.ts';
 import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
@@ -20,7 +19,10 @@ import type { WorkerLink } from './worker-link.ts';
 /**
  * A stub, since the state machines live on the node's thread and cannot be accessed from this one.
  */
-const NO_MACHINES = { machineOf: () => undefined, serves: () => false };
+export const NO_MACHINES: ReturnType<LocalMachines['registry']> = {
+  machineOf: () => undefined,
+  serves: () => false,
+};
 
 /**
  * How long after its timeout the program gives a call up. Until then a Worker that is not stuck
@@ -96,22 +98,11 @@ export class ThreadNode extends ClientNode {
   }
 
   status(): NodeStatus {
-    const status = this.#link.read('status')!;
-    if (!this.#link.isClosed && !this.#link.leadership.isOverdue) return status;
-    // The last status of a stuck Worker is outdated: other nodes replace such a leader.
-    return {
-      ...status,
-      role: this.#link.isClosed ? 'stopped' : 'follower',
-      ready: false,
-      leader: undefined,
-      leaderAddress: undefined,
-    };
+    return this.#link.status()!;
   }
 
   metrics(): readonly Metric[] {
-    // Jobs run and lock calls wait on this thread.
-    const own = new Map(workMetrics().map((metric) => [metric.name, metric]));
-    return (this.#link.read('metrics') ?? []).map((metric) => own.get(metric.name) ?? metric);
+    return this.#link.metrics() ?? [];
   }
 
   get logLevel(): LogLevel {

@@ -1,13 +1,16 @@
 /** The program's side of the Worker: its start, its end, and the calls in between. */
 import { HoldfastError, messageOf, type StopPlan } from '../../base/index.ts';
-import type { NodeLogger } from '../../node/index.ts';
+import { workMetrics } from '../../client/calls/work-metrics.ts';
+import type { Metric } from '../../metrics/index.ts';
+import type { NodeLogger, NodeStatus } from '../../node/index.ts';
 import { startError } from '../../server/lifecycle/start-error.ts';
 import { onAbort, MAX_TIMER_MS, type TimerSource } from '../../system/index.ts';
 import type { Leaderships } from '../leaderships.ts';
 import type { NodeCalls, NodeReads } from './contract.ts';
-import type { ProgramCalls, StartedNode } from './contract.ts';
+import type { ProgramCalls, WorkerCalls } from './contract.ts';
 import type { ProgramEnvironment, WorkerHandle } from './environment.ts';
 import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
+import type { Functions } from './port-calls.ts';
 import { LeadershipReader } from './shared-leadership.ts';
 
 /**
@@ -21,34 +24,46 @@ const SERVING_MS = 10_000;
 const ABORT_MS = 10_000;
 export const SERVE = 'The file of the Worker must call Holdfast.serveThread';
 
-type Change = 'setLogLevel' | 'renewCertificates';
-type Read = Exclude<keyof NodeReads, Change>;
-type Values = { [Name in Read]?: ReturnType<NodeReads[Name]> };
+interface WorkerReads {
+  status(): NodeStatus | undefined;
+  metrics(): readonly Metric[] | undefined;
+}
 
-export class WorkerLink {
-  readonly calls: PortCalls<NodeCalls>;
+type AnyCalls = WorkerCalls<{ readonly status: NodeStatus | undefined }>;
+
+export class WorkerLink<
+  Calls extends AnyCalls & Functions<Calls> = NodeCalls,
+  Reads extends WorkerReads & Functions<Reads> = NodeReads,
+> {
+  readonly calls: PortCalls<Calls>;
   readonly leadership: LeadershipReader;
   readonly #worker: WorkerHandle;
   readonly #timers: TimerSource;
   readonly #log: NodeLogger;
-  readonly #reads: BlockingCalls<NodeReads>;
+  readonly #reads: BlockingCalls<Reads>;
   /** Resolves to the reason when the Worker has exited, or was given up. */
   readonly #exited: Promise<HoldfastError>;
   #onExit!: (why: HoldfastError) => void;
   readonly #endHandshake: () => void;
-  readonly #last: Values = {};
+  readonly #last = new Map<string, unknown>();
   #leaderships: Leaderships | undefined;
   #isServing = false;
   #isClosed = false;
 
-  constructor(environment: ProgramEnvironment, log: NodeLogger, hasLog: boolean) {
+  /** @param more functions that the Worker may call beside `ProgramCalls` */
+  constructor(
+    environment: ProgramEnvironment,
+    log: NodeLogger,
+    hasLog: boolean,
+    more: object = {},
+  ) {
     const { worker, openPorts } = environment;
     this.#worker = worker;
     this.#timers = environment.timers;
     this.#log = log;
     this.leadership = new LeadershipReader(environment);
     const [calls, reads, responses] = [openPorts(), openPorts(), sharedNumber()];
-    this.calls = new PortCalls(calls.port1, this.#programCalls());
+    this.calls = new PortCalls(calls.port1, { ...more, ...this.#programCalls() });
     this.#reads = new BlockingCalls(reads.port1, responses);
     this.#exited = new Promise((resolve) => (this.#onExit = resolve));
     let cause: unknown;
@@ -63,10 +78,14 @@ export class WorkerLink {
     return this.#isClosed || this.calls.isClosed;
   }
 
-  async start(signal: AbortSignal | undefined): Promise<StartedNode> {
+  get #life(): PortCalls<AnyCalls> {
+    return this.calls;
+  }
+
+  async start(signal: AbortSignal | undefined): Promise<Awaited<ReturnType<Calls['start']>>> {
     let cancelTermination: (() => void) | undefined;
     const abort = (): void => {
-      if (this.#isServing) this.calls.notify('abortStart');
+      if (this.#isServing) this.#life.notify('abortStart');
       cancelTermination = this.#terminateAfter(this.#isServing ? ABORT_MS : 0);
     };
     const cancel = this.#timers.setTimer(SERVING_MS, () => {
@@ -76,9 +95,9 @@ export class WorkerLink {
     const ignoreAbort = onAbort(signal, abort);
     try {
       if (signal?.aborted === true) abort();
-      const started = await this.calls.call('start');
-      this.#last.status = started.status;
-      return started;
+      const started = await this.#life.call('start');
+      this.#last.set('status', started.status);
+      return started as Awaited<ReturnType<Calls['start']>>;
     } catch (error) {
       const why = this.calls.isClosed ? await this.#exited : error;
       this.#close();
@@ -98,7 +117,7 @@ export class WorkerLink {
   async run(leaderships: Leaderships): Promise<HoldfastError | undefined> {
     this.#leaderships = leaderships;
     try {
-      const why = await this.calls.call('run');
+      const why = await this.#life.call('run');
       return why && (receivedError(why) as HoldfastError);
     } catch {
       const why = await this.#exited;
@@ -113,7 +132,7 @@ export class WorkerLink {
   /** Asks the node to stop. Terminates the Worker if the node has not ended within `limitMs`. */
   stop(plan: StopPlan, limitMs: number): void {
     if (this.isClosed) return;
-    this.calls.notify('stop', plan);
+    this.#life.notify('stop', plan);
     void this.calls.closed.then(this.#terminateAfter(limitMs));
   }
 
@@ -134,19 +153,51 @@ export class WorkerLink {
     this.#onExit(why);
   }
 
+  /** Returns undefined if the thread is busy or has ended. */
+  ask<Name extends keyof Reads & string>(
+    name: Name,
+    ...args: Parameters<Reads[Name]>
+  ): ReturnType<Reads[Name]> | undefined {
+    return this.#try(name, args)?.value;
+  }
+
   /** Returns the current value, or the last known one if the thread is busy or has ended. */
-  read<Name extends Read>(name: Name): Values[Name] {
-    if (this.isClosed || this.#reads.isBehind) return this.#last[name];
-    const response = this.#reads.call<Read>(READ_MS, name);
-    if (response !== undefined) this.#last[name] = response.value as Values[Name];
-    return this.#last[name];
+  read<Name extends keyof Reads & string>(name: Name): ReturnType<Reads[Name]> | undefined {
+    const response = this.#try(name, [] as never);
+    if (response !== undefined) this.#last.set(name, response.value);
+    return this.#last.get(name) as ReturnType<Reads[Name]> | undefined;
+  }
+
+  #try<Name extends keyof Reads & string>(name: Name, args: Parameters<Reads[Name]>) {
+    if (this.isClosed || this.#reads.isBehind) return undefined;
+    return this.#reads.call(READ_MS, name, ...args);
+  }
+
+  status(): NodeStatus | undefined {
+    const status = this.read('status') as NodeStatus | undefined;
+    if (status === undefined || (!this.isClosed && !this.leadership.isOverdue)) return status;
+    // The last status of a stuck Worker is outdated: other nodes replace such a leader.
+    return {
+      ...status,
+      role: this.isClosed ? 'stopped' : 'follower',
+      ready: false,
+      leader: undefined,
+      leaderAddress: undefined,
+    };
+  }
+
+  metrics(): readonly Metric[] | undefined {
+    // Jobs run and lock calls wait on this thread.
+    const own = new Map(workMetrics().map((metric) => [metric.name, metric]));
+    const metrics = this.read('metrics') as readonly Metric[] | undefined;
+    return metrics?.map((metric) => own.get(metric.name) ?? metric);
   }
 
   /**
    * Changes a setting on the node's thread, and blocks until that is done.
    * @throws HoldfastError the node's own error, `stopped` or `timeout`
    */
-  change<Name extends Change>(name: Name, ...args: Parameters<NodeReads[Name]>): void {
+  change<Name extends keyof Reads & string>(name: Name, ...args: Parameters<Reads[Name]>): void {
     if (this.isClosed) throw threadEnded();
     if (this.#reads.call(CHANGE_MS, name, ...args) !== undefined) return;
     const text = `the worker thread did not respond within ${CHANGE_MS} ms: check what blocks it`;
@@ -177,7 +228,8 @@ export class WorkerLink {
     }
     const isFull = (cause as NodeJS.ErrnoException | null)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
     const what = isFull
-      ? "ran out of memory: raise maxOldGenerationSizeMb in the Worker's resourceLimits"
+      ? "ran out of memory: raise maxOldGenerationSizeMb in the Worker's resourceLimits, or " +
+        'for a service --max-old-space-size'
       : cause === undefined
         ? `exited with code ${exitCode}: look for process.exit() or terminate() of the Worker`
         : `failed: ${messageOf(cause)}`;

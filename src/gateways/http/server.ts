@@ -26,6 +26,8 @@ export interface HttpApiOptions {
   /** The version of etcd that `/version` reports. */
   readonly etcdVersion?: string;
   readonly mounted?: MountedApi | undefined;
+  /** Probes and metrics wait for its result. */
+  readonly beforeProbe?: (() => Promise<void>) | undefined;
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
 }
 
@@ -147,6 +149,9 @@ export class HttpApiServer implements RequestHandler {
       }
       const route = routeOf(request.method ?? '', path, shown);
       const trust = authorizeRequest(request, route.right, names);
+      const { beforeProbe } = this.#options;
+      if (beforeProbe && (route.right === 'probe' || route.right === 'metrics'))
+        await beforeProbe();
       const live = this.#live;
       if (NEED_LOGIN.has(route.right)) principal = await live?.principals.of(request, trust);
       if (live === undefined && trust === 'stranger') throw unauthenticatedError();

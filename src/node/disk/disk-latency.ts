@@ -29,7 +29,10 @@ export class DiskLatency {
     const slowMs = settings.slowWriteMs * SLOW_SHARE;
     if (!this.#isSlow && this.#averageMs > slowMs) {
       this.#isSlow = true;
-      const remedy = 'The node keeps working; check what else uses its disk, or use a faster one';
+      const remedy =
+        'The node keeps working; check what else uses its disk, or use a faster one. With ' +
+        "LevelDB, writes also wait in Node.js's thread pool, as behind hashes of passwords: then " +
+        "raise UV_THREADPOOL_SIZE, or use the store 'file'";
       environment.log('warn', `slow disk: a durable write takes ${this.#text()}. ${remedy}`);
     } else if (this.#isSlow && this.#averageMs < slowMs / 2) {
       this.#isSlow = false;

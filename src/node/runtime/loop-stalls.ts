@@ -14,10 +14,11 @@ const OVERLOAD_SHARE = 0.4;
 const OVERLOAD_REPEAT_MS = 60_000;
 const REMEDY =
   'That delays heartbeats. Check for a paused process, or a lack of CPU or memory. If your own ' +
-  'code blocks it, run the node in a Worker (the option `thread` of Holdfast.start)';
+  'code blocks it, run the node in a Worker: set HOLDFAST_THREAD=true for a service, or the ' +
+  'option `thread` of Holdfast.start';
 const OVERLOAD_REMEDY =
-  'Each call waits for several of them. Spread the load over more processes, give this one more ' +
-  'CPU, or move long computations to a Worker';
+  'Each call waits for several of them. Set HOLDFAST_THREAD=true, so that the node of a service ' +
+  'runs in a Worker. Also spread the load over more processes, or give this one more CPU';
 
 interface Stall {
   readonly ms: number;

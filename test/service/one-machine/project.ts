@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { readHolder, type Holder } from '../../../src/log-store/lock/holder-file.ts';
 import { connect, type HoldfastClient } from '../../../src/index.ts';
+import { THREAD_VARIABLE } from '../../support/thread-variable.ts';
 import { untilWith } from '../../support/until.ts';
 
 export const until: ReturnType<typeof untilWith> = untilWith({ withinMs: 60_000, everyMs: 25 });
@@ -57,7 +58,7 @@ export class Project implements AsyncDisposable {
 
   spawn([command, ...args]: string[], variables: NodeJS.ProcessEnv = {}, folder = ''): Child {
     const closed = this.#secret && { HOLDFAST_SECRET: this.#secret, HOLDFAST_DISCOVER: 'local' };
-    const env = { PATH: process.env['PATH'], ...closed, ...variables };
+    const env = { PATH: process.env['PATH'], ...THREAD_VARIABLE, ...closed, ...variables };
     const started = spawn(command!, args, { cwd: join(this.path, folder), env });
     const child: Child = {
       pid: started.pid!,

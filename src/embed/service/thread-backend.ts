@@ -1,0 +1,99 @@
+/** Wraps a backend, so that it opens in a Worker: see the option `thread`. */
+import type { Worker } from 'node:worker_threads';
+import { STOP_STEP_MS, workerLimitMs } from '../../base/index.ts';
+import { workMetrics } from '../../client/calls/work-metrics.ts';
+import type { ConnectSettings } from '../../client/values/settings.ts';
+import { NodeLogger } from '../../node/index.ts';
+import { useDnsServer } from '../../wire/index.ts';
+import { Leaderships } from '../leaderships.ts';
+import { plainMetrics } from '../thread/contract.ts';
+import { environmentWith } from '../thread/start-thread.ts';
+import { NO_MACHINES } from '../thread/thread-node.ts';
+import { WorkerLink } from '../thread/worker-link.ts';
+import type { ServiceOptions } from './api.ts';
+import type { Backend, BackendEvents, NodeView, OpenBackend } from './backend.ts';
+import type { StartedBackend } from './thread-contract.ts';
+import { routeToHolder, routeToReplicas, type BackendLink } from './thread-route.ts';
+import { optionsForThread, startWorker, workerFile } from './thread-start.ts';
+
+interface Running {
+  readonly backend: Backend;
+  readonly client: ConnectSettings;
+  readonly worker: Worker;
+  readonly link: BackendLink;
+}
+
+/** @throws HoldfastError `invalid-argument` if the options or a bundle rule a thread out */
+export function inThread(
+  backend: Backend,
+  client: ConnectSettings,
+  given: ServiceOptions,
+): Backend {
+  const options = optionsForThread(given);
+  const file = workerFile();
+  // The Worker has filtered its lines by level.
+  const lines = new NodeLogger({ log: given.log ?? (() => undefined), logLevel: 'debug' });
+  const programCalls = { workMetrics: () => plainMetrics(workMetrics()) };
+  async function open(events: BackendEvents): Promise<OpenBackend> {
+    const { signal, isServer = false } = events;
+    const setup = { name: client.clusterName, options, isServer, argv: process.argv };
+    const worker = startWorker(file, setup);
+    const environment = environmentWith(worker, lines);
+    const link: BackendLink = new WorkerLink(environment, lines, !!given.log, programCalls);
+    const started = await link.start(signal).catch((error: unknown) => {
+      void worker.terminate();
+      throw error;
+    });
+    return openedIn({ backend, client, worker, link }, started, events);
+  }
+  return { ...backend, description: `${backend.description}, on a thread of its own`, open };
+}
+
+function openedIn(running: Running, started: StartedBackend, events: BackendEvents): OpenBackend {
+  const { backend, client, worker, link } = running;
+  const { shared, stop } = backend;
+  for (const server of started.dnsServers) useDnsServer(server);
+  const route =
+    shared === undefined
+      ? routeToReplicas(link, started.status!, client)
+      : routeToHolder(link, shared, client);
+  const view = viewOf(running);
+  events.hosts(view);
+  // As without a thread, only a replica keeps a script from exiting.
+  link.calls.unref();
+  if (shared !== undefined) worker.unref();
+  const failed = link.run(view.leading).then((why) => {
+    if (shared !== undefined) events.hosts(undefined);
+    view.leading.end();
+    if (why !== undefined) route.giveUp(why.message);
+    void worker.terminate();
+    return why;
+  });
+  return {
+    link: route.link,
+    open: route.open,
+    failed,
+    ...(started.nodeId !== undefined && { nodeId: started.nodeId }),
+    hurryBackups: () => link.calls.notify('hurryBackups'),
+    announceLeaving: (forMs) => link.calls.notify('announceLeaving', forMs),
+    async leave(plan) {
+      route.link.close();
+      link.stop(plan, workerLimitMs(plan, stop.stopTimeoutMs!) + STOP_STEP_MS.finalBackup);
+      await failed;
+    },
+  };
+}
+
+function viewOf({ client, link }: Running): NodeView {
+  return {
+    leading: new Leaderships(client.clusterName),
+    localMachines: { registry: () => NO_MACHINES },
+    status: () => link.status(),
+    metrics: () => link.metrics() ?? workMetrics(),
+    renewCertificates(tls) {
+      link.change('renewCertificates', tls);
+      // The client reads this object for each connection.
+      Object.assign(client.tls!, tls, { ca: tls.ca ?? client.tls!.ca });
+    },
+  };
+}

@@ -1,0 +1,196 @@
+/** A service whose node runs in a Worker, as its program sees it. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import type { Worker } from 'node:worker_threads';
+import { DirectoryStorage } from '../../src/backups/index.ts';
+import { withVariables } from '../../src/embed/service/variables.ts';
+import { connect, defineStateMachine, FileLogStore, Holdfast, ofType } from '../../src/index.ts';
+import type { HoldfastService, ServiceOptions } from '../../src/index.ts';
+import { freeAddresses } from '../support/ports.ts';
+import { Project, prints, until } from './one-machine/project.ts';
+
+const ENTRY = new URL('../../src/index.js', import.meta.url).href;
+const SECRET = '3f9a1c7e5b2d8f406a1e9c3b7d5f2a80';
+const PRELUDE = `import { Holdfast } from '${ENTRY}';
+  const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  const sessionTtl = process.env.SESSION_TTL ?? '15s';
+  const node = Holdfast.service('shop', { registry: { requestTimeout: '1m', sessionTtl } });`;
+const THREAD = { HOLDFAST_THREAD: 'true' };
+let count = 0;
+
+function services(t: TestContext) {
+  const root = mkdtempSync(join(tmpdir(), 'holdfast-thread-'));
+  const lines: string[] = [];
+  const all: HoldfastService[] = [];
+  t.after(async () => {
+    for (const one of all) await one.stop({ handOver: 0 });
+    rmSync(root, { recursive: true, force: true });
+  });
+  const name = `threaded-${++count}`;
+  const log = (level: string, line: string) => void lines.push(`${level}: ${line}`);
+  const service = (more: ServiceOptions = {}) => {
+    const usual = { thread: true, discover: 'local', data: join(root, 'data'), log };
+    all.push(Holdfast.service(name, { ...usual, registry: { requestTimeout: '1m' }, ...more }));
+    return all.at(-1)!;
+  };
+  return { root, lines, service };
+}
+
+for (const store of ['file', 'sqlite', 'level'] as const) {
+  test(`[SERVICE-80] calls, jobs, status, leaderships and log work on ${store}`, async (t) => {
+    const { service, lines, root } = services(t);
+    const options = { store, secret: SECRET, backups: join(root, 'backups') };
+    const node = service(options);
+    const queue = node.jobs.queue('mails');
+    const done = new Promise((resolve) => queue.work(resolve));
+    await node.start();
+    await queue.add('mail');
+    assert.equal(await done, 'mail');
+    const events = node.registry.watch({ prefix: 'count', from: 1 })[Symbol.asyncIterator]();
+    await node.registry.withLock('lock', () => node.registry.increment('count'));
+    assert.equal((await events.next()).done, false);
+    const { signal } = (await node.leaderships().next()).value;
+    const { role, store: kind } = node.status().node!;
+    assert.deepEqual([role, kind, signal.aborted], ['leader', store, false]);
+    await node.stop();
+    assert.deepEqual(
+      [await node.stopped, node.status().node, signal.aborted],
+      [undefined, undefined, true],
+    );
+    assert.match(lines.join('\n'), /on a thread of its own[^]*info: saved the backup .*-final/);
+    const next = service({ ...options, thread: false, data: join(root, 'empty') });
+    assert.equal(await next.registry.increment('count'), 2);
+  });
+}
+
+test("[SERVICE-80] metrics have the program's jobs, and the usual limit", async (t) => {
+  const { service } = services(t);
+  const found: unknown[] = [];
+  for (const thread of [true, false]) {
+    const [listen] = await freeAddresses(1);
+    const node = service({ thread, http: { listen: listen! } });
+    node.jobs.queue('counted').work(() => undefined);
+    await node.start();
+    await node.registry.put('key', '');
+    const text = await (await fetch(`http://${listen}/metrics`)).text();
+    assert.match(text, /holdfast_process_job_failures_total\{queue="counted"\} 0/);
+    const limit = await until(
+      'a limit',
+      () => node.metrics().find(({ name }) => /state.*(limit|max)/.test(name))?.samples[0],
+    );
+    found.push([limit, node.metrics().map(({ name }) => name)]);
+    await node.stop();
+  }
+  assert.deepEqual(found[0], found[1]);
+});
+
+test('[SERVICE-80] a replica has a thread too, and reads locally', async (t) => {
+  const { service } = services(t);
+  const [listen] = await freeAddresses(1);
+  const node = service({ discover: [listen!], listen: listen!, data: undefined, secret: SECRET });
+  await node.start();
+  await node.registry.put('key', 'value');
+  assert.equal((await node.registry.get('key', { consistency: 'local' }))?.text(), 'value');
+  await node.stop({ handOver: 0 });
+  assert.equal(node.status().node?.role, 'stopped');
+});
+
+test('[SERVICE-81] the service stops with the reason if its Worker dies', async (t) => {
+  const node = services(t).service();
+  const created = once(process, 'worker') as Promise<[Worker]>;
+  await node.start();
+  const { signal } = await node.registry.lock('held');
+  await (await created)[0].terminate();
+  assert.match((await node.stopped)!.message, /the thread of the node exited/);
+  assert.ok(signal.aborted);
+  await assert.rejects(node.registry.get('key'), { code: 'closed' });
+});
+
+test('[SERVICE-82] what cannot cross to a thread is rejected by name', async (t) => {
+  const { service, root } = services(t);
+  const counter = defineStateMachine({
+    name: 'c',
+    command: ofType(),
+    state: () => ({}),
+    apply: () => 0,
+  });
+  for (const [name, value] of [
+    ['machines', { c: counter }],
+    ['store', () => new FileLogStore({ path: root })],
+    ['store', new FileLogStore({ path: root })],
+    ['discover', () => []],
+    ['backups', new DirectoryStorage(root)],
+  ] as const) {
+    const node = service({ [name]: value });
+    await assert.rejects(node.start(), RegExp(`thread: the option .${name}. .*leave out .thread`));
+    await node.stop();
+  }
+});
+
+test('[SERVICE-82] the option overrides the variable, and an invalid value only warns', () => {
+  const warnings: string[] = [];
+  const threadOf = (HOLDFAST_THREAD: string, options = {}) =>
+    withVariables(options, { HOLDFAST_THREAD }, (text) => warnings.push(text)).thread;
+  assert.deepEqual([threadOf('true'), threadOf('true', { thread: false })], [true, false]);
+  assert.deepEqual([threadOf('4'), warnings.length], [false, 1]);
+});
+
+test('[SERVICE-81] a script exits by itself, and its blocked thread loses its lock', async () => {
+  await using project = new Project();
+  project.write('script.mjs', `${PRELUDE} console.log(await node.registry.increment('count'));`);
+  const script = project.start(['script.mjs'], THREAD);
+  assert.equal(await script.ended, 0, script.output);
+  assert.match(script.output, /^1$/m);
+
+  const [listen] = await freeAddresses(1);
+  const hangs = `await node.start(); await node.registry.lock('held');
+    console.log('holds'); block();`;
+  project.write('hangs.mjs', PRELUDE + hangs);
+  await prints(
+    project.start(['hangs.mjs'], { ...THREAD, HOLDFAST_HTTP: listen, SESSION_TTL: '3s' }),
+    /holds/,
+  );
+  await using client = await project.connect();
+  await client.registry.lock('held', { wait: '1m' });
+  const probe = fetch(`http://${listen}/livez`, { signal: AbortSignal.timeout(500) });
+  await assert.rejects(probe, { name: 'TimeoutError' });
+});
+
+test('[SERVICE-80] a reload turns the thread on and off, and loses no write or lock', async () => {
+  await using project = new Project(SECRET);
+  let running = await project.serve(2);
+  for (const variables of [THREAD, {}]) {
+    const next = [];
+    for (const old of running) {
+      next.push(project.start(undefined, variables));
+      await project.untilWriting(next);
+      old.kill('SIGTERM');
+      assert.equal(await old.ended, 0, old.output);
+    }
+    running = next;
+    await project.check(running);
+  }
+});
+
+test('[SERVICE-80] a rolling deploy of replicas turns the thread on and off', async () => {
+  await using project = new Project(SECRET);
+  const endpoints = await freeAddresses(4);
+  const start = (at: number, variables = {}) => {
+    const place = { HOLDFAST_DISCOVER: endpoints.join(), HOLDFAST_LISTEN: endpoints[at % 4] };
+    return project.start(undefined, { ...place, ...variables });
+  };
+  const running = [0, 1, 2].map((at) => start(at));
+  await project.untilWriting(running);
+  for (let at = 3; at < 9; at++) {
+    running.push(start(at, at < 6 ? THREAD : {}));
+    await project.untilWriting(running);
+    const old = running.shift()!;
+    old.kill('SIGTERM');
+    assert.equal(await old.ended, 0, old.output);
+  }
+  await project.check(running, () => connect({ endpoints, secret: SECRET, requestTimeout: '1m' }));
+});
