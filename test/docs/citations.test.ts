@@ -39,3 +39,18 @@ test('the pages that the code and the deployment files cite exist', () => {
   assert.ok(citations.length > 30, `${citations.length} citations seen`);
   assert.deepEqual(faultsOf(citations), []);
 });
+
+test('each cell of the table of guarantees names rules, which have tests', () => {
+  const page = readFileSync('docs/developers/how-to/production.md', 'utf8');
+  const spec = readFileSync('SPEC.md', 'utf8');
+  const rows = page.match(/^\|.*/gm)!.slice(2);
+  assert.equal(rows.length, 4);
+  for (const row of rows) {
+    const [, setup, ...cells] = row.slice(0, -1).split('|');
+    const name = /[a-z][a-z ]*[a-z]/.exec(setup!)![0];
+    const rules = RegExp(`^${name}: (.*)`, 'm').exec(page)![1]!.split(';');
+    assert.equal(rules.length, cells.length, name);
+    for (const id of rules.flatMap((one) => one.trim().split(' ')))
+      assert.ok(spec.includes(`**${id}**`), id);
+  }
+});
