@@ -37,7 +37,7 @@ export async function openBackups(
   options: AutoBackupOptions & { readonly secret?: unknown },
   node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
   environment: Environment,
-  local?: { readonly hasDefaultData: boolean; readonly isRestore: boolean },
+  oneMachine?: { readonly data?: unknown; readonly restore?: unknown },
 ): Promise<AutoBackups | undefined> {
   const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
   if (backups === undefined) return undefined;
@@ -49,8 +49,8 @@ export async function openBackups(
     host: hostname(),
     secrets: secretIdentifiers(options.secret),
     adopts: options.adopts,
-    ...standingOfHost(local?.hasDefaultData === true),
-    isRestore: local?.isRestore === true,
+    ...standingOfHost(oneMachine !== undefined && oneMachine.data === undefined),
+    isRestore: oneMachine?.restore !== undefined,
     everyMs,
     maxGrowthBytes,
     isCustom: typeof backups !== 'string',

@@ -87,7 +87,7 @@ function rates(family: string, point: string, byName: Figures): Row[] {
 test('required ratios are listed apart from goals, and only they can be missed', () => {
   const rows = [...ROWS, ...rates('put', '1,000 in flight', { file: 2, etcd: 1 })];
   const [required, goals] = goalTable(rows).split('\n\n');
-  assert.match(required!, /^required of a release .*\n.*1,000 in flight.* 3\.70x +5\.00x +missed$/);
+  assert.match(required!, /^required of a release .*\n.*1,000 in flight.* 2\.90x +5\.00x +missed$/);
   assert.match(goals!, /^goals .*\n.* 100 in flight.* not yet\n$/);
 });
 

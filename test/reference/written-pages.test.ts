@@ -158,6 +158,8 @@ test('configuration.md has every environment variable that the product reads or 
       ([, name = '']) => name,
     ),
     ...[...text.matchAll(/^\s+(HOLDFAST_LOCK_\w+):/gm)].map(([, name = '']) => name),
+    // The description of the host takes its variables as an argument.
+    ...(text.match(/(?<=variables\[')(NODE_ENV|KUBERNETES_SERVICE_HOST)\b/g) ?? []),
   ]);
   assert.deepEqual(described.toSorted(), [...new Set(used)].toSorted());
 });

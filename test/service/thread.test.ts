@@ -136,7 +136,7 @@ test('[SERVICE-82] the option overrides the variable, and an invalid value only 
   const threadOf = (HOLDFAST_THREAD: string, options = {}) =>
     withVariables(options, { HOLDFAST_THREAD }, (text) => warnings.push(text)).thread;
   assert.deepEqual([threadOf('true'), threadOf('true', { thread: false })], [true, false]);
-  assert.deepEqual([threadOf('4'), warnings.length], [false, 1]);
+  assert.deepEqual([threadOf('4'), warnings.length], [undefined, 1]);
 });
 
 test('[SERVICE-81] a script exits by itself, and its blocked thread loses its lock', async () => {

@@ -88,10 +88,7 @@ async function openShared(
     lock.checkUser();
     await stores.check(lock.servedUntil());
   }
-  const backups = await openBackups(setup, resolved, environment, {
-    hasDefaultData: setup.data === undefined,
-    isRestore: setup.restore !== undefined,
-  });
+  const backups = await openBackups(setup, resolved, environment, setup);
   let running: StoreNode | undefined;
   const probes = new AbortController();
   const start = startOf(local, backups, environment, () => void running?.stop());

@@ -47,7 +47,8 @@ export function withVariables(
   const values = readVariables(open, variables, warn);
   Object.assign(options, optionsOf(values), values.data && { data: values.data });
 
-  if (variables['HOLDFAST_THREAD']?.trim()) options['thread'] ??= threadIn(variables, warn);
+  const thread = threadIn(variables, warn);
+  if (thread !== undefined) options['thread'] ??= thread;
   // With a secret, a service without the option serves the page.
   if (values['http-page'] === false) options['http'] ??= false;
   if (options['logLevel'] === 'debug' || options['logLevel'] === 'info') options['log'] ??= print;
@@ -68,10 +69,12 @@ export function withVariables(
 }
 
 /** Services before 0.8.0 started with any value. */
-function threadIn(variables: Variables, warn: Warn): boolean {
-  const isOn = parseSwitch(variables['HOLDFAST_THREAD']!.trim());
+function threadIn(variables: Variables, warn: Warn): boolean | undefined {
+  const text = variables['HOLDFAST_THREAD']?.trim();
+  if (!text) return undefined;
+  const isOn = parseSwitch(text);
   if (isOn === undefined) warn('HOLDFAST_THREAD has no effect: it must be true or false');
-  return isOn === true;
+  return isOn;
 }
 
 /** HOLDFAST_STORE may be set for `serve`, so a value that does not suit this process only warns. */
