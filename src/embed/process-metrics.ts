@@ -11,12 +11,13 @@ import { programThread } from './program-thread.ts';
  */
 export function processMetrics(certificateEnd: number | undefined): readonly Metric[] {
   const { user, system } = process.cpuUsage();
+  const { report } = programThread;
   return [
     gauge('holdfast_process_memory_bytes', 'Resident memory of the process.', memoryInUse()),
     gauge(
       'holdfast_process_heap_bytes',
       'Memory in use in the JavaScript heap.',
-      getHeapStatistics().used_heap_size,
+      getHeapStatistics().used_heap_size + (report?.heapBytes ?? 0),
     ),
     counter(
       'holdfast_process_cpu_seconds_total',
@@ -26,7 +27,7 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
     counter(
       'holdfast_event_loop_busy_seconds_total',
       'Time that the event loop was busy. A rate near 1 means that it is saturated.',
-      performance.eventLoopUtilization().active / 1000,
+      (report?.busyMs ?? performance.eventLoopUtilization().active) / 1000,
     ),
     gauge(
       'holdfast_process_start_time_seconds',
@@ -39,7 +40,7 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
         'first, in seconds since 1970. Absent without TLS.',
       certificateEnd === undefined ? [] : [{ value: certificateEnd / 1000 }],
     ),
-    ...(programThread.workMetrics ?? workMetrics()),
+    ...(report?.work ?? workMetrics()),
   ];
 }
 

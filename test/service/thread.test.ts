@@ -88,6 +88,18 @@ test("[SERVICE-80] metrics have the program's jobs, and the usual limit", async 
   assert.deepEqual(found[0], found[1]);
 });
 
+test("[SERVICE-80] the metrics of the process include the program's thread", async (t) => {
+  const node = services(t).service();
+  await node.start();
+  const read = (name: string) => node.metrics().find((one) => one.name === name)!.samples[0]!.value;
+  const busy = () => read('holdfast_event_loop_busy_seconds_total');
+  const before = busy();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
+  await until('the block counts', () => busy() - before >= 1);
+  const kept = Array.from({ length: 20_000_000 }, () => 0.5);
+  await until('the array counts', () => read('holdfast_process_heap_bytes') > 8 * kept.length);
+});
+
 test('[SERVICE-80] a replica has a thread too, and reads locally', async (t) => {
   const { service } = services(t);
   const [listen] = await freeAddresses(1);
@@ -141,7 +153,10 @@ test('[SERVICE-82] the option overrides the variable, and an invalid value only 
 
 test('[SERVICE-81] a script exits by itself, and its blocked thread loses its lock', async () => {
   await using project = new Project();
-  project.write('script.mjs', `${PRELUDE} console.log(await node.registry.increment('count'));`);
+  project.write(
+    'script.mjs',
+    `Error.stackTraceLimit = 0; ${PRELUDE} console.log(await node.registry.increment('count'));`,
+  );
   const script = project.start(['script.mjs'], THREAD);
   assert.equal(await script.ended, 0, script.output);
   assert.match(script.output, /^1$/m);

@@ -18,7 +18,11 @@ export function callSiteOf(entry: Entry, skipped = 0): NodeJS.CallSite | undefin
   const prepareStackTrace: unknown = Reflect.get(Error, 'prepareStackTrace');
   const trace: { stack?: NodeJS.CallSite | undefined } = {};
   Reflect.set(Error, 'prepareStackTrace', (_: Error, sites: NodeJS.CallSite[]) => sites[skipped]);
+  const { stackTraceLimit } = Error;
+  // A program may have turned stack traces off.
+  Reflect.set(Error, 'stackTraceLimit', skipped + 1);
   Error.captureStackTrace(trace, entry);
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
   const { stack: site } = trace;
   Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
   return site;

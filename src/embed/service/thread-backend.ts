@@ -1,4 +1,5 @@
 /** Wraps a backend, so that it opens in a Worker: see the option `thread`. */
+import { getHeapStatistics } from 'node:v8';
 import type { Worker } from 'node:worker_threads';
 import { STOP_STEP_MS, workerLimitMs } from '../../base/index.ts';
 import { workMetrics } from '../../client/calls/work-metrics.ts';
@@ -6,6 +7,7 @@ import type { ConnectSettings } from '../../client/values/settings.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { useDnsServer } from '../../wire/index.ts';
 import { Leaderships } from '../leaderships.ts';
+import type { ProgramReport } from '../program-thread.ts';
 import { plainMetrics } from '../thread/contract.ts';
 import { environmentWith } from '../thread/start-thread.ts';
 import { NO_MACHINES } from '../thread/thread-node.ts';
@@ -33,13 +35,14 @@ export function inThread(
   const file = workerFile();
   // The Worker has filtered its lines by level.
   const lines = new NodeLogger({ log: given.log ?? (() => undefined), logLevel: 'debug' });
-  const programCalls = { workMetrics: () => plainMetrics(workMetrics()) };
   async function open(events: BackendEvents): Promise<OpenBackend> {
     const { signal, isServer = false } = events;
     const setup = { name: client.clusterName, options, isServer, argv: process.argv };
     const worker = startWorker(file, setup);
     const environment = environmentWith(worker, lines);
-    const link: BackendLink = new WorkerLink(environment, lines, !!given.log, programCalls);
+    const link: BackendLink = new WorkerLink(environment, lines, !!given.log, {
+      report: programReport,
+    });
     const started = await link.start(signal).catch((error: unknown) => {
       void worker.terminate();
       throw error;
@@ -89,11 +92,19 @@ function viewOf({ client, link }: Running): NodeView {
     leading: new Leaderships(client.clusterName),
     localMachines: { registry: () => NO_MACHINES },
     status: () => link.status(),
-    metrics: () => link.metrics() ?? workMetrics(),
+    metrics: () => link.read('metrics', programReport()) ?? workMetrics(),
     renewCertificates(tls) {
       link.change('renewCertificates', tls);
       // The client reads this object for each connection.
       Object.assign(client.tls!, tls, { ca: tls.ca ?? client.tls!.ca });
     },
+  };
+}
+
+function programReport(): ProgramReport {
+  return {
+    heapBytes: getHeapStatistics().used_heap_size,
+    busyMs: performance.eventLoopUtilization().active,
+    work: plainMetrics(workMetrics()),
   };
 }

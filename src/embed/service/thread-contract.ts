@@ -5,6 +5,7 @@ import type { NodeStatus } from '../../node/index.ts';
 import type { OwnChannel } from '../../protocol/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import type { ClientProgram } from '../../wire/index.ts';
+import type { ProgramReport } from '../program-thread.ts';
 import type { ProgramCalls, WorkerCalls } from '../thread/contract.ts';
 import type { ServiceOptions } from './api.ts';
 
@@ -37,7 +38,7 @@ export interface BackendCalls extends WorkerCalls<StartedBackend> {
 /** The program's thread blocks until these return. */
 export interface BackendReads {
   status(): NodeStatus | undefined;
-  metrics(): readonly Metric[] | undefined;
+  metrics(report?: ProgramReport): readonly Metric[] | undefined;
   /** The addresses of the replicas. */
   addresses(): readonly string[];
   /** Undefined unless a replica runs a node. */
@@ -48,5 +49,5 @@ export interface BackendReads {
 }
 
 export interface ServiceCalls extends ProgramCalls {
-  workMetrics(): readonly Metric[];
+  report(): ProgramReport;
 }

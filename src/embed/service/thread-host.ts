@@ -38,7 +38,7 @@ export class BackendHost implements BackendCalls {
     this.#left = new Promise((resolve) => (this.#onLeft = resolve));
     this.#program = new PortCalls(hello.calls, this);
     programThread.ask = async () => {
-      programThread.workMetrics = await this.#program.call('workMetrics');
+      programThread.report = await this.#program.call('report');
     };
     this.#program.notify('serving');
   }
@@ -112,7 +112,10 @@ export class BackendHost implements BackendCalls {
     const ownChannel = () => (own ??= replica?.own.open(events, undefined));
     return {
       status: () => this.#node?.status(),
-      metrics: () => this.#node && plainMetrics(this.#node.metrics()),
+      metrics: (report) => {
+        programThread.report = report;
+        return this.#node && plainMetrics(this.#node.metrics());
+      },
       addresses: () => replica?.addresses() ?? [],
       ownIdentity: () => ownChannel()?.identity,
       suitsLocalReads: (revision) => ownChannel()?.direct?.suits('local', revision) === true,

@@ -162,8 +162,11 @@ export class WorkerLink<
   }
 
   /** Returns the current value, or the last known one if the thread is busy or has ended. */
-  read<Name extends keyof Reads & string>(name: Name): ReturnType<Reads[Name]> | undefined {
-    const response = this.#try(name, [] as never);
+  read<Name extends keyof Reads & string>(
+    name: Name,
+    ...args: Parameters<Reads[Name]> | []
+  ): ReturnType<Reads[Name]> | undefined {
+    const response = this.#try(name, args as never);
     if (response !== undefined) this.#last.set(name, response.value);
     return this.#last.get(name) as ReturnType<Reads[Name]> | undefined;
   }
