@@ -13,6 +13,8 @@ const [CREATE_ATTEMPTS, CONFLICT_PAUSE_MS, CLEAN_UP_MS] = [4, 100, 2_000];
 
 export class S3Storage implements BackupStorage {
   readonly address: string;
+  /** Whether `address` alone opens the same storage, as in a service's Worker. */
+  readonly equalsAddress: boolean;
   readonly #sdk: Sdk;
   readonly #client: S3Client;
   readonly #folder: { readonly Bucket: string; readonly Prefix: string };
@@ -25,6 +27,7 @@ export class S3Storage implements BackupStorage {
     }
     this.address = `s3://${Bucket}${path ? `/${path}` : ''}`;
     this.#folder = { Bucket, Prefix: path ? `${path}/` : '' };
+    this.equalsAddress = client === undefined;
     this.#sdk = sdk;
     this.#client = client ?? defaultClient(sdk);
   }

@@ -47,6 +47,11 @@ export class Leaderships {
     follower.changed(this.#led?.term, this.#led?.lease);
   }
 
+  /** Whether the program has asked for leaderships. */
+  get isRead(): boolean {
+    return this.#isWatched || this.#follower?.isRead === true;
+  }
+
   /** Ends all iterations, once the node has stopped. */
   end(): void {
     this.#isOver = true;

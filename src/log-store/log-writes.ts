@@ -15,7 +15,7 @@ const LATE_WRITES = 2;
 const LATE_MS = 200;
 /** The thread ends after this time without a stall of the event loop. */
 const CALM_MS = 5_000;
-/** The pool is full if a write, and then an empty task, each leave the loop idle this long. */
+/** A write that takes this long is late. The pool is full if an empty task then waits too. */
 const QUEUED_MS = 50;
 /** Bursts recur, and the first write of each would wait again. */
 const POOL_CALM_MS = 600_000;
@@ -58,12 +58,16 @@ export class LogWrites {
   async #measure(write: Promise<void>): Promise<void> {
     const begunAtMs = machineClock.now();
     const idleBeforeMs = performance.nodeTiming.idleTime;
-    await write;
+    const cancel = alarms.set(QUEUED_MS, () => this.#checkPool(), true);
+    try {
+      await write;
+    } finally {
+      cancel();
+    }
     const tookMs = machineClock.now() - begunAtMs;
     const idleMs = performance.nodeTiming.idleTime - idleBeforeMs;
     this.#lateWrites = tookMs >= LATE_MS && idleMs < tookMs / 4 ? this.#lateWrites + 1 : 0;
     if (this.#lateWrites >= LATE_WRITES) this.#startThread();
-    else if (idleMs >= QUEUED_MS) this.#checkPool();
   }
 
   /** A slow disk gains nothing from the thread, so this times a task that needs no disk. */

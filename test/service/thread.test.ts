@@ -6,7 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { Worker } from 'node:worker_threads';
+import { S3Client } from '@aws-sdk/client-s3';
+import { s3Storage } from '../../adapters/s3/index.ts';
 import { DirectoryStorage } from '../../src/backups/index.ts';
+import { optionsForThread } from '../../src/embed/service/thread-start.ts';
 import { withVariables } from '../../src/embed/service/variables.ts';
 import { connect, defineStateMachine, FileLogStore, Holdfast, ofType } from '../../src/index.ts';
 import type { HoldfastService, ServiceOptions } from '../../src/index.ts';
@@ -141,6 +144,40 @@ test('[SERVICE-82] what cannot cross to a thread is rejected by name', async (t)
     await assert.rejects(node.start(), RegExp(`thread: the option .${name}. .*leave out .thread`));
     await node.stop();
   }
+});
+
+test('[SERVICE-82] a storage in S3 crosses as its address, unless it has its own client', () => {
+  const address = 's3://bucket/shop';
+  assert.deepEqual(optionsForThread({ backups: s3Storage(address) }), { backups: address });
+  const backups = s3Storage(address, new S3Client({ region: 'us-east-1' }));
+  assert.throws(() => optionsForThread({ backups }), /the option `backups`/);
+});
+
+test('[SERVICE-81] a program that hangs gives its leadership away', async () => {
+  await using project = new Project(SECRET);
+  const leads = `await node.start();
+    for await (const { signal } of node.leaderships()) {
+      console.log('leads');
+      while (!signal.aborted) {
+        await new Promise((resolve) => setTimeout(resolve, 2_000));
+        const { role, presentVoters } = node.status().node;
+        if (role === 'leader' && presentVoters === 3) (console.log('hangs'), block());
+      }
+    }`;
+  project.write('leads.mjs', PRELUDE + leads);
+  const endpoints = await freeAddresses(3);
+  const all = endpoints.map((HOLDFAST_LISTEN) => {
+    const place = { HOLDFAST_DISCOVER: endpoints.join(), HOLDFAST_LISTEN };
+    return project.start(['leads.mjs'], { ...place, ...THREAD });
+  });
+  const leader = await until('a leader of three', () =>
+    all.find(({ output }) => output.includes('hangs')),
+  );
+  for (const one of all) one.output = '';
+  await until(
+    () => `another leads: ${all.map(({ output }) => output).join('\n')}`,
+    () => all.some((one) => one !== leader && /^leads$/m.test(one.output)),
+  );
 });
 
 test('[SERVICE-82] the option overrides the variable, and an invalid value only warns', () => {

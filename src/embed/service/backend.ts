@@ -4,6 +4,7 @@ import type { Route } from '../../client/link/link.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { ReplicaRoute } from '../replica/replica-node.ts';
 import type { StartedRegistry } from '../registry-node.ts';
+import type { WatchedNode } from '../thread/handler-watch.ts';
 import type { ServiceStatus } from './api.ts';
 
 /** What a service uses of a node that runs in its process. */
@@ -35,6 +36,8 @@ export interface OpenBackend extends Route {
   readonly nodeId?: string;
   /** What a replica's client on another thread needs. */
   readonly replica?: ReplicaRoute['replica'];
+  /** A replica's node, which can give its leadership away. */
+  readonly node?: WatchedNode;
   readonly announceLeaving?: (handOverMs: number) => void;
   readonly hurryBackups?: () => void;
   /** Hands the data over, and closes everything. */

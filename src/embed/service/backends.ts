@@ -84,6 +84,7 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
       if (options.data !== undefined) unmarkUnsaved(options.data);
       return {
         ...node.route,
+        node,
         nodeId: node.id,
         failed: node.stopped,
         hurryBackups: () => node.hurryBackups(),

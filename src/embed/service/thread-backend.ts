@@ -23,6 +23,7 @@ interface Running {
   readonly client: ConnectSettings;
   readonly worker: Worker;
   readonly link: BackendLink;
+  readonly leading: Leaderships;
 }
 
 /** @throws HoldfastError `invalid-argument` if the options or a bundle rule a thread out */
@@ -40,14 +41,16 @@ export function inThread(
     const setup = { name: client.clusterName, options, isServer, argv: process.argv };
     const worker = startWorker(file, setup);
     const environment = environmentWith(worker, lines);
+    const leading = new Leaderships(client.clusterName);
     const link: BackendLink = new WorkerLink(environment, lines, !!given.log, {
       report: programReport,
+      readsLeaderships: () => leading.isRead,
     });
     const started = await link.start(signal).catch((error: unknown) => {
       void worker.terminate();
       throw error;
     });
-    return openedIn({ backend, client, worker, link }, started, events);
+    return openedIn({ backend, client, worker, link, leading }, started, events);
   }
   return { ...backend, description: `${backend.description}, on a thread of its own`, open };
 }
@@ -87,9 +90,9 @@ function openedIn(running: Running, started: StartedBackend, events: BackendEven
   };
 }
 
-function viewOf({ client, link }: Running): NodeView {
+function viewOf({ client, link, leading }: Running): NodeView {
   return {
-    leading: new Leaderships(client.clusterName),
+    leading,
     localMachines: { registry: () => NO_MACHINES },
     status: () => link.status(),
     metrics: () => link.read('metrics', programReport()) ?? workMetrics(),

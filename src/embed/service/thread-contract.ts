@@ -50,4 +50,5 @@ export interface BackendReads {
 
 export interface ServiceCalls extends ProgramCalls {
   report(): ProgramReport;
+  readsLeaderships(): boolean;
 }

@@ -8,6 +8,7 @@ import { Leaderships } from '../leaderships.ts';
 import { programThread } from '../program-thread.ts';
 import { plainMetrics, type Hello } from '../thread/contract.ts';
 import { systemThreadClock } from '../thread/environment.ts';
+import { HandlerWatch } from '../thread/handler-watch.ts';
 import { PortCalls, sentError, type SentError } from '../thread/port-calls.ts';
 import { serveEndpoint } from '../thread/port-endpoints.ts';
 import { shareLeadership } from '../thread/shared-leadership.ts';
@@ -75,6 +76,7 @@ export class BackendHost implements BackendCalls {
       memory: this.#hello.leadership,
       report: (term, number) => this.#program.notify('leadership', term, number),
     });
+    this.#watchProgram();
     let failure: HoldfastError | undefined;
     void this.#opened.failed?.then((why) => {
       failure = why;
@@ -82,6 +84,17 @@ export class BackendHost implements BackendCalls {
     });
     await this.#left;
     return failure && sentError(failure);
+  }
+
+  /** Without a thread, a program that hangs would lose its leadership too. */
+  #watchProgram(): void {
+    const { node } = this.#opened;
+    if (node === undefined) return;
+    // The program may hang before its first response.
+    let isRead = true;
+    const ping = async () => (isRead = await this.#program.call('readsLeaderships'));
+    const work = () => (isRead ? 'the work of `leaderships()`' : undefined);
+    void new HandlerWatch(node, ping, work).during(this.#left);
   }
 
   stop(plan: StopPlan): Promise<void> {

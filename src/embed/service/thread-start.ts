@@ -26,6 +26,8 @@ const REMEDIES: Readonly<Partial<Record<keyof ServiceOptions, string>>> = {
  */
 export function optionsForThread(options: ServiceOptions): ServiceOptions {
   const { log: _log, registry: _registry, shutdown: _shutdown, ...copied } = options;
+  const { equalsAddress, address } = Object(copied.backups);
+  if (equalsAddress === true) copied.backups = address;
   for (const [name, value] of Object.entries(copied)) {
     if (isPlain(value)) continue;
     const rule = `the option \`${name}\` has a function or an instance, which a Worker cannot use`;

@@ -1,4 +1,4 @@
-/** Transfers leadership when the thread that runs the effect handlers stops responding. */
+/** Transfers leadership when the thread that does the leader's work stops responding. */
 import { machineClock, systemTimers } from '../../system/index.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
 
@@ -14,20 +14,25 @@ const SILENT_MS = 5_000;
  */
 const AGAIN_MS = 10_000;
 
+export type WatchedNode = Pick<EmbeddedNode, 'status' | 'log' | 'transfer'>;
+
 export class HandlerWatch {
-  readonly #node: EmbeddedNode;
-  readonly #ping: () => Promise<void>;
+  readonly #node: WatchedNode;
+  readonly #ping: () => Promise<unknown>;
+  readonly #work: () => string | undefined;
   /** When the pending ping was sent. */
   #pingedAtMs: number | undefined;
   #transferredAtMs = -Infinity;
 
-  constructor(node: EmbeddedNode, ping: () => Promise<void>) {
+  /** @param work names what the program does as the leader, if anything */
+  constructor(node: WatchedNode, ping: () => Promise<unknown>, work: () => string | undefined) {
+    this.#work = work;
     this.#node = node;
     this.#ping = ping;
   }
 
   /**
-   * Pings the program's thread until `handling`, the effect handling of one machine, has settled.
+   * Pings the program's thread until `handling` has settled.
    */
   async during(handling: Promise<void>): Promise<void> {
     const check = (): void => {
@@ -47,11 +52,12 @@ export class HandlerWatch {
     }
     if (nowMs - this.#pingedAtMs < SILENT_MS || nowMs - this.#transferredAtMs < AGAIN_MS) return;
     const { role, membership } = this.#node.status();
-    if (role !== 'leader' || membership?.voters.length === 1) return;
+    const work = this.#work();
+    if (work === undefined || role !== 'leader' || membership?.voters.length === 1) return;
     this.#transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
     const next = 'transferring leadership. Split long synchronous work, or move it to a worker';
-    this.#node.log('warn', `${what}, so it cannot run the state machines' side effects: ${next}`);
+    this.#node.log('warn', `${what}, so it cannot run ${work}: ${next}`);
     // A failed transfer is retried after `AGAIN_MS`.
     this.#node.transfer().catch(() => undefined);
   }

@@ -78,7 +78,11 @@ export class NodeHost implements NodeCalls {
     const signal = AbortSignal.any([this.#aborted.signal, ...(given ? [given] : [])]);
     this.#served = await this.#start({ signal, ...(this.#hello.hasLog && { log }) });
     const { node, handOverMs } = this.#served;
-    this.#handlers = new HandlerWatch(node, () => this.#program.call('ping'));
+    this.#handlers = new HandlerWatch(
+      node,
+      () => this.#program.call('ping'),
+      () => "the state machines' side effects",
+    );
     void new PortCalls(this.#hello.reads, readsOf(this.#served), this.#hello.responses);
     const { id, address } = node;
     const settings = {
