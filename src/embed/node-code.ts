@@ -4,6 +4,7 @@ export { DirectNode } from '../server/lifecycle/direct-node.ts';
 export { loadKind } from '../stores/built-in.ts';
 export { ServiceStore } from '../stores/service-store.ts';
 export { startRegistryNode } from './registry-node.ts';
+export { withRemedyForScripts } from './replica/address-search.ts';
 export { startReplica } from './replica/replica-node.ts';
 export { restore } from './restore.ts';
 export { openLocal } from './service/local-host.ts';

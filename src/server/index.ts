@@ -1,7 +1,7 @@
 /** Serves a node's registry to clients, in process and over the network. */
 export { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from './limits.ts';
 export type { Diagnose } from './requests/handler-context.ts';
-export { commandBytesFor } from './requests/command-rules.ts';
+export { commandBytesFor } from './requests/command-size.ts';
 export { clientOn } from './requests/connected-client.ts';
 export { GatewayBackpressure } from './connections/gateway-backpressure.ts';
 export { RegistryService } from './registry-service.ts';

@@ -26,7 +26,7 @@ const NOT_LISTED =
   'ready or not: in Kubernetes, use a headless service with publishNotReadyAddresses. Or set ' +
   'advertise';
 /** The remedy for a second process with a replica's variables. */
-export const BESIDE_REPLICA: string =
+const BESIDE_REPLICA =
   'Each replica needs its own address and data. Run a script or further workers as clients: for ' +
   "Holdfast.service, set HOLDFAST_ENDPOINTS to a replica's address";
 
@@ -155,4 +155,9 @@ function tryListening(address: string): Promise<string | undefined> {
       server.close(() => resolve(undefined));
     });
   });
+}
+
+export function withRemedyForScripts(error: HoldfastError): never {
+  if (error.code !== 'address-in-use' && error.code !== 'data-in-use') throw error;
+  throw new HoldfastError(error.code, `${error.message}. ${BESIDE_REPLICA}`, { cause: error });
 }

@@ -5,7 +5,6 @@ import { connectSettings, type ConnectSettings } from '../../client/values/setti
 import type { NodeLogger } from '../../node/index.ts';
 import { loggingTo } from '../client-log.ts';
 import { nodeCode } from '../node-loader.ts';
-import { BESIDE_REPLICA } from '../replica/address-search.ts';
 import { resolveDiscovery } from '../replica/options.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
@@ -13,8 +12,8 @@ import { asClient } from './client-backend.ts';
 import { backgroundEnvironment } from './lifetime.ts';
 import { ANY_PORT, asLocal } from './local-backend.ts';
 import { describeRecovery, replicaStore } from './replica-store.ts';
-import { inThread } from './thread-backend.ts';
 import { checkStoreOption, storeForChecks } from './store-option.ts';
+import { inThread } from './thread-start.ts';
 
 /**
  * @param options the result of `withVariables`
@@ -73,7 +72,8 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
     hasBackups: options.backups !== undefined,
     stop: { handOverMs, stopTimeoutMs: resolved.settings.stopTimeoutMs },
     async open({ signal, hosts }) {
-      const { startReplica, checkNoneUnsaved, unmarkUnsaved } = await nodeCode.load();
+      const { startReplica, checkNoneUnsaved, unmarkUnsaved, withRemedyForScripts } =
+        await nodeCode.load();
       if (isInMemory && options.restore === undefined) checkNoneUnsaved(name);
       const node = await prepare()
         .then((store) => startReplica({ ...setup, store, signal }))
@@ -93,9 +93,4 @@ function asReplica(name: string, options: ServiceOptions, log: NodeLogger): Back
       };
     },
   };
-}
-
-function withRemedyForScripts(error: HoldfastError): never {
-  if (error.code !== 'address-in-use' && error.code !== 'data-in-use') throw error;
-  throw new HoldfastError(error.code, `${error.message}. ${BESIDE_REPLICA}`, { cause: error });
 }

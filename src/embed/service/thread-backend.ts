@@ -1,10 +1,11 @@
-/** Wraps a backend, so that it opens in a Worker: see the option `thread`. */
+/** The program's side of a service with `thread`: opens its backend in a Worker. */
 import { getHeapStatistics } from 'node:v8';
-import type { Worker } from 'node:worker_threads';
-import { STOP_STEP_MS, workerLimitMs } from '../../base/index.ts';
+import { Worker } from 'node:worker_threads';
+import { MIB, STOP_STEP_MS, workerLimitMs } from '../../base/index.ts';
 import { workMetrics } from '../../client/calls/work-metrics.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
 import { NodeLogger } from '../../node/index.ts';
+import { processMemory } from '../../system/index.ts';
 import { useDnsServer } from '../../wire/index.ts';
 import { Leaderships } from '../leaderships.ts';
 import type { ProgramReport } from '../program-thread.ts';
@@ -12,11 +13,13 @@ import { plainMetrics } from '../thread/contract.ts';
 import { environmentWith } from '../thread/start-thread.ts';
 import { NO_MACHINES } from '../thread/thread-node.ts';
 import { WorkerLink } from '../thread/worker-link.ts';
-import type { ServiceOptions } from './api.ts';
 import type { Backend, BackendEvents, NodeView, OpenBackend } from './backend.ts';
-import type { StartedBackend } from './thread-contract.ts';
+import type { BackendSetup, StartedBackend } from './thread-contract.ts';
 import { routeToHolder, routeToReplicas, type BackendLink } from './thread-route.ts';
-import { optionsForThread, startWorker, workerFile } from './thread-start.ts';
+import type { ThreadPlan } from './thread-start.ts';
+
+/** V8's default is up to 192 MiB, which a busy node would fill. */
+const YOUNG_HEAP_MIB = 12;
 
 interface Running {
   readonly backend: Backend;
@@ -26,33 +29,36 @@ interface Running {
   readonly leading: Leaderships;
 }
 
-/** @throws HoldfastError `invalid-argument` if the options or a bundle rule a thread out */
-export function inThread(
-  backend: Backend,
-  client: ConnectSettings,
-  given: ServiceOptions,
-): Backend {
-  const options = optionsForThread(given);
-  const file = workerFile();
+export async function openInThread(
+  { backend, client, log, options, file }: ThreadPlan,
+  events: BackendEvents,
+): Promise<OpenBackend> {
+  const { signal, isServer = false } = events;
+  const setup = { name: client.clusterName, options, isServer, argv: process.argv };
+  const worker = startWorker(file, setup);
   // The Worker has filtered its lines by level.
-  const lines = new NodeLogger({ log: given.log ?? (() => undefined), logLevel: 'debug' });
-  async function open(events: BackendEvents): Promise<OpenBackend> {
-    const { signal, isServer = false } = events;
-    const setup = { name: client.clusterName, options, isServer, argv: process.argv };
-    const worker = startWorker(file, setup);
-    const environment = environmentWith(worker, lines);
-    const leading = new Leaderships(client.clusterName);
-    const link: BackendLink = new WorkerLink(environment, lines, !!given.log, {
-      report: programReport,
-      readsLeaderships: () => leading.isRead,
-    });
-    const started = await link.start(signal).catch((error: unknown) => {
-      void worker.terminate();
-      throw error;
-    });
-    return openedIn({ backend, client, worker, link, leading }, started, events);
-  }
-  return { ...backend, description: `${backend.description}, on a thread of its own`, open };
+  const lines = new NodeLogger({ log: log ?? (() => undefined), logLevel: 'debug' });
+  const leading = new Leaderships(client.clusterName);
+  const link: BackendLink = new WorkerLink(environmentWith(worker, lines), lines, !!log, {
+    report: programReport,
+    readsLeaderships: () => leading.isRead,
+  });
+  const started = await link.start(signal).catch((error: unknown) => {
+    void worker.terminate();
+    throw error;
+  });
+  return openedIn({ backend, client, worker, link, leading }, started, events);
+}
+
+function startWorker(file: string, workerData: BackendSetup): Worker {
+  // The program's preloaded modules, such as a tracer, must not run again.
+  const { NODE_OPTIONS: _preloads, ...env } = process.env;
+  const resourceLimits = {
+    // The limit of the state follows from this.
+    maxOldGenerationSizeMb: processMemory().heapBytes / MIB,
+    maxYoungGenerationSizeMb: YOUNG_HEAP_MIB,
+  };
+  return new Worker(file, { workerData, execArgv: [], env, resourceLimits });
 }
 
 function openedIn(running: Running, started: StartedBackend, events: BackendEvents): OpenBackend {

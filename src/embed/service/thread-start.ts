@@ -1,17 +1,15 @@
-/** Checks that a service can have a thread, and starts its Worker. */
+/** Checks that a service can have a thread, and wraps its backend: see the option `thread`. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Worker } from 'node:worker_threads';
-import { HoldfastError, MIB } from '../../base/index.ts';
-import { processMemory } from '../../system/index.ts';
+import { HoldfastError } from '../../base/index.ts';
+import type { ConnectSettings } from '../../client/values/settings.ts';
+import { onDemand } from '../on-demand.ts';
 import type { ServiceOptions } from './api.ts';
+import type { Backend } from './backend.ts';
 import { callSiteOf } from './reloads.ts';
-import type { BackendSetup } from './thread-contract.ts';
 
 const WORKER_FILE = 'service-worker.js';
-/** V8's default is up to 192 MiB, which a busy node would fill. */
-const YOUNG_HEAP_MIB = 12;
 const WITHOUT_THREAD = 'leave out `thread` (HOLDFAST_THREAD)';
 const REMEDIES: Readonly<Partial<Record<keyof ServiceOptions, string>>> = {
   machines: 'run the node with Holdfast.serveThread, as in docs/developers/how-to/worker-thread.md',
@@ -19,6 +17,30 @@ const REMEDIES: Readonly<Partial<Record<keyof ServiceOptions, string>>> = {
   discover: "give it as text, such as 'dns:NAME:7400'",
   backups: 'give the address of a directory or a bucket',
 };
+
+export interface ThreadPlan {
+  readonly backend: Backend;
+  readonly client: ConnectSettings;
+  readonly log: ServiceOptions['log'];
+  /** The options that the Worker gets, and its file. */
+  readonly options: ServiceOptions;
+  readonly file: string;
+}
+
+/** @throws HoldfastError `invalid-argument` if the options or a bundle rule a thread out */
+export function inThread(
+  backend: Backend,
+  client: ConnectSettings,
+  given: ServiceOptions,
+): Backend {
+  const options = optionsForThread(given);
+  const plan = { backend, client, log: given.log, options, file: workerFile() };
+  return {
+    ...backend,
+    description: `${backend.description}, on a thread of its own`,
+    open: async (events) => await (await onDemand.thread()).openInThread(plan, events),
+  };
+}
 
 /**
  * Returns the options that the Worker gets.
@@ -50,7 +72,7 @@ function isPlain(value: unknown): boolean {
  * `import.meta.url` names into every program, and some formats have no `import.meta`.
  * @throws HoldfastError `invalid-argument` in a program's bundle
  */
-export function workerFile(): string {
+function workerFile(): string {
   const own = callSiteOf(callSiteOf)?.getFileName() ?? '';
   const file = join(dirname(own.startsWith('file:') ? fileURLToPath(own) : own), WORKER_FILE);
   if (own !== '' && existsSync(file)) return file;
@@ -60,15 +82,4 @@ export function workerFile(): string {
     'docs/developers/how-to/nextjs.md';
   const text = `thread: the Worker's file ${WORKER_FILE} is not beside Holdfast's code: ${remedy}`;
   throw new HoldfastError('invalid-argument', text);
-}
-
-export function startWorker(file: string, workerData: BackendSetup): Worker {
-  // The program's preloaded modules, such as a tracer, must not run again.
-  const { NODE_OPTIONS: _preloads, ...env } = process.env;
-  const resourceLimits = {
-    // The limit of the state follows from this.
-    maxOldGenerationSizeMb: processMemory().heapBytes / MIB,
-    maxYoungGenerationSizeMb: YOUNG_HEAP_MIB,
-  };
-  return new Worker(file, { workerData, execArgv: [], env, resourceLimits });
 }

@@ -1,6 +1,6 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryLimits } from '../../registry/index.ts';
-import { commandBytesFor } from '../requests/command-rules.ts';
+import { commandBytesFor } from '../requests/command-size.ts';
 
 /**
  * The delay before the limits are compared, so that a newly started cluster can first adopt the

@@ -27,7 +27,7 @@ import {
   readToken,
   type HostAndPort,
 } from '../../wire/index.ts';
-import { fitInCommand } from '../requests/command-rules.ts';
+import { fitInCommand } from '../requests/command-size.ts';
 import { checkMachines, type MachineSource } from './machine-options.ts';
 import { givenSettings, settingSchema } from './setting-schema.ts';
 import { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from '../limits.ts';

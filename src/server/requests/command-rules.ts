@@ -1,5 +1,5 @@
 /** Decides which commands a node accepts from its clients. */
-import { HoldfastError, MIB, supports, needsLevel } from '../../base/index.ts';
+import { HoldfastError, supports, needsLevel } from '../../base/index.ts';
 import {
   defaultLimits,
   levelForCommand,
@@ -8,6 +8,7 @@ import {
   rightsChangeIn,
 } from '../../registry/index.ts';
 import type { RegistryLimits, useOfCommand } from '../../registry/index.ts';
+import { fitInCommand } from './command-size.ts';
 import type { HandlerContext } from './handler-context.ts';
 import { readCommand } from './read-command.ts';
 import { errorOfRejection, tooLarge } from './request-rules.ts';
@@ -36,28 +37,6 @@ export function notForClients(): HoldfastError {
     'invalid-command',
     `clients cannot send this command: ${why}. ${remedy}`,
   );
-}
-
-/** The space that a command needs beside its key and value. */
-const COMMAND_OVERHEAD_BYTES = 1024;
-
-/** Whether the longest key and value fit in one command. */
-export function fitInCommand(
-  { maxKeyBytes, maxValueBytes }: Pick<RegistryLimits, 'maxKeyBytes' | 'maxValueBytes'>,
-  maxCommandBytes: number,
-): boolean {
-  return maxKeyBytes + maxValueBytes + COMMAND_OVERHEAD_BYTES <= maxCommandBytes;
-}
-
-/** Returns the `maxCommandBytes` that a raised `maxValueBytes` needs, if `given` is too small. */
-export function commandBytesFor(
-  limits: Partial<RegistryLimits>,
-  given: number,
-): number | undefined {
-  const all = { ...defaultLimits, ...limits };
-  if (all.maxValueBytes <= defaultLimits.maxValueBytes || fitInCommand(all, given))
-    return undefined;
-  return all.maxValueBytes + MIB;
 }
 
 /** Rejects new limits that allow values too long for any command. */
