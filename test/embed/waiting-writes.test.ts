@@ -84,11 +84,15 @@ test('[SRV-60] writes that wait in the log count with all the memory that they t
   store.hold();
   const value = 'x'.repeat(5_000);
   const writes: Promise<string>[] = [];
+  let hasRejected = false;
   for (let i = 0; i < 400; i++) {
-    writes.push(node.registry.put(`k/${i}`, value, PATIENCE).then(() => 'kept', describe));
-    // Each of them comes in a turn of its own, when the log has those before it.
-    await sleep(0);
+    const put = node.registry.put(`k/${i}`, value, PATIENCE).finally(() => (hasRejected = true));
+    writes.push(put.then(() => 'kept', describe));
+    // Each comes in a turn of its own, when the log has those before it. After the first rejection
+    // the rest come at once, since slow rejections would shrink the client's window.
+    if (!hasRejected) await sleep(0);
   }
+  await sleep(0);
   const waiting = node.status().pendingCommands;
   store.release();
   const results = await Promise.all(writes);
