@@ -6,14 +6,12 @@ import type * as Backups from '../backups/index.ts';
 import type * as Etcd from '../gateways/etcd/index.ts';
 import type * as EtcdSnapshot from '../gateways/etcd/snapshot/index.ts';
 import type * as Http from '../gateways/http/index.ts';
-import type * as Thread from './service/thread-backend.ts';
 
 interface Loaders {
   backups: () => Promise<typeof Backups>;
   http: () => Promise<typeof Http>;
   etcd: () => Promise<typeof Etcd>;
   etcdSnapshot: () => Promise<typeof EtcdSnapshot>;
-  thread: () => Promise<typeof Thread>;
 }
 
 /** `src/preloaded.ts`, the entry point for bundlers and `require`, replaces these loaders. */
@@ -22,5 +20,4 @@ export const onDemand: Loaders = {
   http: () => import('../gateways/http/index.ts'),
   etcd: () => import('../gateways/etcd/index.ts'),
   etcdSnapshot: () => import('../gateways/etcd/snapshot/index.ts'),
-  thread: () => import('./service/thread-backend.ts'),
 };

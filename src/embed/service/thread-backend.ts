@@ -13,13 +13,22 @@ import { plainMetrics } from '../thread/contract.ts';
 import { environmentWith } from '../thread/start-thread.ts';
 import { NO_MACHINES } from '../thread/thread-node.ts';
 import { WorkerLink } from '../thread/worker-link.ts';
+import type { ServiceOptions } from './api.ts';
 import type { Backend, BackendEvents, NodeView, OpenBackend } from './backend.ts';
 import type { BackendSetup, StartedBackend } from './thread-contract.ts';
 import { routeToHolder, routeToReplicas, type BackendLink } from './thread-route.ts';
-import type { ThreadPlan } from './thread-start.ts';
 
 /** V8's default is up to 192 MiB, which a busy node would fill. */
 const YOUNG_HEAP_MIB = 12;
+
+interface ThreadPlan {
+  readonly backend: Backend;
+  readonly client: ConnectSettings;
+  readonly log: ServiceOptions['log'];
+  /** The options that the Worker gets, and its file. */
+  readonly options: ServiceOptions;
+  readonly file: string;
+}
 
 interface Running {
   readonly backend: Backend;

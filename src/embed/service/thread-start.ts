@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { HoldfastError } from '../../base/index.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
-import { onDemand } from '../on-demand.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend } from './backend.ts';
 import { callSiteOf } from './reloads.ts';
+import type * as ThreadCode from './thread-backend.ts';
 
 const WORKER_FILE = 'service-worker.js';
 const WITHOUT_THREAD = 'leave out `thread` (HOLDFAST_THREAD)';
@@ -18,14 +18,10 @@ const REMEDIES: Readonly<Partial<Record<keyof ServiceOptions, string>>> = {
   backups: 'give the address of a directory or a bucket',
 };
 
-export interface ThreadPlan {
-  readonly backend: Backend;
-  readonly client: ConnectSettings;
-  readonly log: ServiceOptions['log'];
-  /** The options that the Worker gets, and its file. */
-  readonly options: ServiceOptions;
-  readonly file: string;
-}
+/** `src/preloaded.ts`, the entry point for bundlers and `require`, replaces this loader. */
+export const threadCode: { load: () => Promise<typeof ThreadCode> } = {
+  load: () => import('./thread-backend.ts'),
+};
 
 /** @throws HoldfastError `invalid-argument` if the options or a bundle rule a thread out */
 export function inThread(
@@ -38,7 +34,7 @@ export function inThread(
   return {
     ...backend,
     description: `${backend.description}, on a thread of its own`,
-    open: async (events) => await (await onDemand.thread()).openInThread(plan, events),
+    open: async (events) => await (await threadCode.load()).openInThread(plan, events),
   };
 }
 
