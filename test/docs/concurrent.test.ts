@@ -46,7 +46,7 @@ const most = () => registry.count({ prefix: 'together/' });
 async function heldLocks() {
   for (const endMs = Date.now() + 3_000; ; await setTimeout(10)) {
     const { locks } = await registry.locks();
-    const hasOnlyTurns = locks.length > 0 && locks.every(({ key }) => key.endsWith(' (update)'));
+    const hasOnlyTurns = locks.length > 0 && locks.every(({ name }) => name.endsWith(' (update)'));
     if (!hasOnlyTurns || Date.now() > endMs) return locks;
   }
 }
