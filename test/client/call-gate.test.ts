@@ -12,12 +12,12 @@ const STEP_MS = 100;
 function server(usualTimeoutMs = 5_000, isPatient = false) {
   const time = new VirtualTime();
   const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
-  const started: { at: number; deadlineMs: number }[] = [];
+  const started: { at: number; deadline: CallDeadline }[] = [];
   const tally = { calls: 0, served: [] as number[], late: 0, rejected: 0 };
   const call = (count: number, timeoutMs = usualTimeoutMs) => {
     for (let i = 0; i < count; i++) {
       const one = { at: tally.calls++, deadlineMs: time.now() + timeoutMs, signal: undefined };
-      const start = ({ deadlineMs }: CallDeadline) => started.push({ at: one.at, deadlineMs });
+      const start = (deadline: CallDeadline) => started.push({ at: one.at, deadline });
       if (gate.tryEnter()) start(one);
       else gate.wait(one, isPatient).then(start, () => tally.rejected++);
     }
@@ -26,10 +26,10 @@ function server(usualTimeoutMs = 5_000, isPatient = false) {
     for (let ms = 0; ms < forMs; ms += STEP_MS) {
       await time.advance(STEP_MS);
       call(callsPerMs * STEP_MS);
-      for (const { at, deadlineMs } of started.splice(0, servedPerMs * STEP_MS)) {
-        if (time.now() > deadlineMs) tally.late++;
+      for (const { at, deadline } of started.splice(0, servedPerMs * STEP_MS)) {
+        if (time.now() > deadline.deadlineMs) tally.late++;
         else tally.served.push(at);
-        gate.leave({ deadlineMs, timeoutMs: usualTimeoutMs, signal: undefined });
+        gate.leave({ ...deadline, timeoutMs: usualTimeoutMs });
       }
     }
   };

@@ -77,16 +77,15 @@ export class CallGate {
         if (!isAfresh && !this.#window.mayStart(this.#inFlight, sinceMs, deadlineMs)) return fail();
         stopWaiting();
         this.#inFlight++;
-        resolve(
-          isAfresh ? { ...deadline, deadlineMs: this.#environment.now() + leftMs } : deadline,
-        );
+        const sentAtMs = this.#environment.now();
+        resolve({ ...deadline, sentAtMs, deadlineMs: isAfresh ? sentAtMs + leftMs : deadlineMs });
       };
     });
   }
 
   /** Ends a call that has started. */
   leave(deadline: CallDeadline = NO_DEADLINE): void {
-    this.#window.ended(--this.#load, deadline);
+    this.#window.ended(--this.#load, deadline, deadline.sentAtMs);
     this.#startNext();
   }
 

@@ -34,6 +34,8 @@ const RESERVE_SHARE = 0.1;
 const MAX_RESERVE_MS = 500;
 /** The share of its time that a new call may wait once the window sheds calls. */
 const SHEDDING_SHARE = 0.1;
+/** The weight of one response in the average time in flight, as in TCP. */
+const FLIGHT_GAIN = 1 / 8;
 
 interface Rate {
   readonly perMs: number;
@@ -64,6 +66,8 @@ export class CallWindow {
   #period: Period | undefined = undefined;
   /** How long a response took when few calls were in flight. */
   #unqueuedMs = 0;
+  /** How long the latest responses took. Unlike the rate, this shows the queue of other clients. */
+  #flightMs = 0;
   #lastRate = UNKNOWN;
   /** The better of the last two rates, since one pause predicts nothing. */
   #capacityPerMs = Infinity;
@@ -94,13 +98,16 @@ export class CallWindow {
   }
 
   /** Records the end of a sent call. `load` counts the calls that remain, in flight or waiting. */
-  ended(load: number, { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS }: CallDeadline): void {
+  ended(load: number, deadline: CallDeadline, sentAtMs: number | undefined): void {
     const { min } = this.#sizes;
     if (this.#period === undefined && load < min) return;
     if (load === 0) return this.#reset();
     const nowMs = this.#environment.now();
-    const tookMs = nowMs < deadlineMs ? nowMs - deadlineMs + timeoutMs : 0;
-    if (this.#period === undefined) this.#unqueuedMs = Math.max(0, tookMs);
+    const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
+    const isTimed = nowMs < deadlineMs && deadlineMs < Infinity;
+    const tookMs = isTimed ? Math.max(0, nowMs - (sentAtMs ?? deadlineMs - timeoutMs)) : 0;
+    if (this.#period === undefined) this.#unqueuedMs = this.#flightMs = tookMs;
+    if (isTimed) this.#flightMs += FLIGHT_GAIN * (tookMs - this.#flightMs);
     const period = (this.#period ??= newPeriod(nowMs, load));
     period.peak = Math.max(period.peak, load);
     if (nowMs >= deadlineMs) {
@@ -113,7 +120,7 @@ export class CallWindow {
     if (++period.served < calls || nowMs - period.sinceMs < PERIOD_MS) return;
     if (period.peak < min) return this.#reset();
     const perMs = period.served / (nowMs - period.sinceMs);
-    if (this.size === min && !period.hasTimeouts) this.#unqueuedMs = min / perMs;
+    if (this.#isNodeSlow(period, tookMs)) this.#unqueuedMs = tookMs;
     this.#adjustTo({ perMs, isCapacity: period.peak >= this.size }, timeoutMs);
     this.#period = newPeriod(nowMs, load);
   }
@@ -140,13 +147,21 @@ export class CallWindow {
       this.#sizes.isErratic === true
         ? Math.min(RESERVE_SHARE * timeoutMs, MAX_RESERVE_MS)
         : Infinity;
-    const neededMs = Math.min(this.neededMs(inFlight), maxMs);
+    const flightMs = this.isSaturated ? MARGIN * this.#flightMs : 0;
+    const neededMs = Math.min(Math.max(this.neededMs(inFlight), flightMs), maxMs);
     return this.#fits(neededMs + reserveMs, deadlineMs - nowMs, timeoutMs);
   }
 
   /** The time that a call needs behind so many others; 0 while the capacity is unknown. */
   neededMs(ahead: number): number {
     return (MARGIN * (ahead + 1)) / this.#capacityPerMs;
+  }
+
+  /** Whether the time of a response cannot come from this client's own calls. */
+  #isNodeSlow({ calls, hasTimeouts }: Period, tookMs: number): boolean {
+    if (hasTimeouts) return false;
+    const hasSlowed = tookMs > this.#unqueuedMs + QUEUE_SHARE * USUAL_TIMEOUT_MS;
+    return this.size === this.#sizes.min || (hasSlowed && calls < this.size / 2);
   }
 
   #fits(neededMs: number, leftMs: number, timeoutMs: number): boolean {

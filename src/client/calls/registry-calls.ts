@@ -414,11 +414,12 @@ export class RegistryCalls {
           reject(error);
         },
       };
-      const send = (): void => {
+      const send = (admitted: CallDeadline): void => {
+        deadline = admitted;
         const timeoutMs = this.#leftMs(deadline);
         this.link.begin({ request, repeatable: true, minRevision, timeoutMs, signal }, outcome);
       };
-      if (this.#reads.tryEnter()) send();
+      if (this.#reads.tryEnter()) send(deadline);
       else this.#reads.wait(deadline).then(send, reject);
     });
     return withCaller(responded);

@@ -51,6 +51,8 @@ export class Place {
   wasHeld = false;
   /** Since when the write has waited for the window. */
   waitsSinceMs: number | undefined = undefined;
+  /** When the write was sent, if it had to wait. */
+  sentAtMs: number | undefined = undefined;
   /**
    * Earlier writes that ended with an unknown outcome, and must not take effect after this one: the
    * last of each session, oldest first.
@@ -207,8 +209,10 @@ export class WriteQueue {
   leave(place: Place, hasSucceeded: boolean, inDoubt?: Numbered): void {
     const { previous, next } = place;
     place.stopWaiting?.();
-    if (place.state === 'sent') this.#window.ended(--this.#length, place.write!.deadline);
-    else this.#window.dropped(--this.#length);
+    this.#length--;
+    if (place.state === 'sent')
+      this.#window.ended(this.#length, place.write!.deadline, place.sentAtMs);
+    else this.#window.dropped(this.#length);
     if (hasSucceeded) this.#successes++;
     place.state = 'left';
     previous.next = next;
@@ -265,6 +269,7 @@ export class WriteQueue {
     }
     if (!write.prepare(this.#predecessor?.write!.ordered)) return;
     place.stopWaiting?.();
+    if (hasWaited) place.sentAtMs = this.#environment.now();
     place.state = 'sent';
     place.round = this.#round;
     this.#inFlight++;

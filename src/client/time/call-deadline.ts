@@ -6,6 +6,8 @@ export interface CallDeadline {
   readonly deadlineMs: number;
   /** The whole time of the call, if a program has made it. */
   readonly timeoutMs?: number;
+  /** When the call was sent, if it had to wait for its window. */
+  readonly sentAtMs?: number;
   readonly signal: StopSignal | undefined;
 }
 
