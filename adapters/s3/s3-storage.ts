@@ -32,6 +32,11 @@ export class S3Storage implements BackupStorage {
     this.#client = client ?? defaultClient(sdk);
   }
 
+  /** Returns a storage within this one, whose files this one does not list. */
+  folder(name: string): S3Storage {
+    return new S3Storage(this.#sdk, `${this.address}/${name}`, this.#client);
+  }
+
   async list(abortSignal: AbortSignal): Promise<StoredFile[]> {
     const files: StoredFile[] = [];
     for (let ContinuationToken: string | undefined; ;) {

@@ -29,7 +29,7 @@ import { uploadYielded } from './upload.ts';
 import { Urgency } from './urgency.ts';
 
 const CHECK_MS = 500;
-const RETRY_MS = { last: 250, yielded: 2_000 };
+const RETRY_MS = { look: 1_000, last: 250, yielded: 2_000 };
 
 /** Only `open` lets a leader accept writes. `gated` waits for the gate, `closing` for the stop. */
 type Seal = 'open' | 'gated' | 'closing';
@@ -105,7 +105,11 @@ export class AutoBackups implements ReplicaBackups {
   get owner(): ReplicaBackups['owner'] {
     const top = this.#gate.watch.last?.records[0];
     if (top?.storage !== this.#context.storage.address) return undefined;
-    return isOtherEnvironment(top, this.#context) ? undefined : top;
+    if (isOtherEnvironment(top, this.#context)) return undefined;
+    const { copySign, isPreview = false } = this.#context;
+    // A copy that joined the owner would work on the live data.
+    const mayBeCopy = copySign !== undefined || (isPreview && top.platform === '');
+    return mayBeCopy ? { ...top, members: [] } : top;
   }
 
   /** Resolves to the addresses in the highest record; to none if the storage fails. */
@@ -174,11 +178,14 @@ export class AutoBackups implements ReplicaBackups {
     return Math.floor(this.#gate.goneMs(true));
   }
 
-  /** Resolves to whether the storage is known to have all acknowledged writes of a stopped log. */
+  /** Waits for the storage, and resolves to whether it has all writes of a stopped log. */
   async hasAllOf(log: LogPosition): Promise<boolean> {
-    const look = await this.#gate.watch.look(this.#closed.signal).catch(() => undefined);
-    if (look === undefined) return false;
-    return isOutdated(look, log) ? isKept(look, log) : isSavedFinally(look, log);
+    const { closed } = this.#context;
+    for (; ; await sleep(this.#context, RETRY_MS.look, closed)) {
+      const look = await this.#gate.watch.look(closed).catch(() => undefined);
+      if (look === undefined) continue;
+      return isOutdated(look, log) ? isKept(look, log) : isSavedFinally(look, log);
+    }
   }
 
   async saveYielded({ machine, ...position }: StoredState): Promise<string> {

@@ -7,6 +7,12 @@ import type { PlatformEnvironment } from './record.ts';
 import type { BackupStorage } from './storage.ts';
 import { TimedStorage } from './timed-storage.ts';
 
+/**
+ * What a process without data is, once it has seen the owner alive. A `drill` and a process in
+ * `development` then fail. An `unsure` one may be the owner's intended successor, and only waits.
+ */
+export type CopySign = 'drill' | 'development' | 'unsure';
+
 export interface BackupSettings extends Partial<PlatformEnvironment> {
   readonly clusterName: string;
   /** Names this process to those that find it as the owner. */
@@ -29,8 +35,7 @@ export interface BackupSettings extends Partial<PlatformEnvironment> {
   readonly mayTakeAnyRank?: boolean;
   /** A preview takes no storage whose record names no environment, as those of 0.7.0 do. */
   readonly isPreview?: boolean;
-  /** One machine with the option `restore`. Beside a living owner, it is a drill. */
-  readonly isRestore?: boolean;
+  readonly copySign?: CopySign | undefined;
   /** The option `backupInterval`. */
   readonly everyMs?: number | undefined;
   /** See `maxBackupGrowthBytes`. */

@@ -5,6 +5,7 @@
  */
 import { wasRecoveredFrom } from '../base/index.ts';
 import { chooseOrigin, type GateView, type Yield } from '../replica/index.ts';
+import type { CopySign } from './context.ts';
 import { isOtherEnvironment } from './record.ts';
 import type { OwnerRecord, PlatformEnvironment, Start } from './record.ts';
 import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
@@ -38,7 +39,7 @@ export interface Candidate extends GateView, PlatformEnvironment {
   readonly rank: number;
   readonly mayTakeAnyRank: boolean;
   readonly isPreview: boolean;
-  readonly isRestore: boolean;
+  readonly copySign: CopySign | undefined;
   /** False for fixed peers, which only a person stops. */
   readonly mayYield: boolean;
 }
@@ -110,10 +111,16 @@ function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   const sharesSecret = isAdopted || top.secrets.some((one) => own.secrets.includes(one));
   if (top.secrets.length > 0 && !sharesSecret) return 'secret';
   if (own.isPreview && top.platform === '') return 'preview';
-  if (own.isRestore && look.hasChanged && top.claim !== own.claim?.id) return 'drill';
+  const copy = copySignIn(look, own);
+  if (copy === 'drill' || copy === 'development') return copy;
   // A laptop with a copy of the variables would wait beside a living owner.
   const mayTakeRank = own.mayTakeAnyRank && !look.hasChanged;
   return top.rank > own.rank && !mayTakeRank ? 'development' : undefined;
+}
+
+function copySignIn(look: Look, own: Candidate): CopySign | undefined {
+  const hasSeenOwner = look.hasChanged && look.records[0]?.claim !== own.claim?.id;
+  return hasSeenOwner ? own.copySign : undefined;
 }
 
 function asOutsider(reason: Outsider, { node, peers }: Candidate): Decision {
@@ -178,8 +185,10 @@ function withoutLeader(look: Look, own: Candidate): Decision {
 }
 
 function toBegin(look: Look, own: Candidate): Decision {
-  // Members that restart on their disks after a final backup wait for each other.
-  const isFree = look.records.length === 0 || (hasEnded(look) && own.log === undefined);
+  // Members that restart on their disks after a final backup wait for each other. A possible copy
+  // lets the owner's next deploy come first.
+  const isSuccessor = own.log === undefined && copySignIn(look, own) === undefined;
+  const isFree = look.records.length === 0 || (hasEnded(look) && isSuccessor);
   const silence = isFree ? undefined : untilSilent(look, silenceFor(look, own));
   if (silence?.type === 'mark') return silence;
   const obstacle = obstacleOf(look, own) ?? (isDiscoveryOpen(look, own) ? 'discovery' : undefined);

@@ -216,7 +216,7 @@ export class Gatekeeper {
 
   #candidate(run: Run): Candidate {
     const { secrets = [], adopts, rank = 0, platform, environmentId } = this.#context;
-    const { mayTakeAnyRank = false, isPreview = false, isRestore = false } = this.#context;
+    const { mayTakeAnyRank = false, isPreview = false, copySign } = this.#context;
     const view = run.view();
     return {
       ...view,
@@ -229,7 +229,7 @@ export class Gatekeeper {
       rank,
       mayTakeAnyRank,
       isPreview,
-      isRestore,
+      copySign,
       mayYield: this.host !== undefined,
     };
   }

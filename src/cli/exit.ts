@@ -99,6 +99,7 @@ const EXPIRED = 'renew the certificate, or replace the CA, that has expired';
 
 function adviceFor({ code, fields, message }: HoldfastError): string | undefined {
   if (code === 'wrong-certificate' && message.includes('HOLDFAST_SECRET')) return undefined;
+  if (code === 'data-in-use' && message.includes('stop all its processes')) return undefined;
   // Add no advice for a client that has not logged in: the error's message already says to log in.
   if (fields?.reason === 'anonymous') return undefined;
   return fields?.reason === 'certificate-expired' ? EXPIRED : ADVICE[code];

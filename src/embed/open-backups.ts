@@ -34,28 +34,51 @@ export async function revertBackups(
 
 /** Resolves to undefined without the option. The caller closes the result. */
 export async function openBackups(
-  options: AutoBackupOptions & { readonly secret?: unknown },
+  options: AutoBackupOptions & { readonly secret?: unknown; readonly restore?: unknown },
   node: Pick<ResolvedOptions, 'clusterName' | 'serviceLimits' | 'limits' | 'machines'>,
   environment: Environment,
-  oneMachine?: { readonly data?: unknown; readonly restore?: unknown },
+  oneMachine?: { readonly data?: unknown },
 ): Promise<AutoBackups | undefined> {
   const [{ backups }, everyMs] = [options, checkBackupOptions(options)];
   if (backups === undefined) return undefined;
   const { AutoBackups, withGzip } = await onDemand.backups();
-  const storage = withGzip(typeof backups === 'string' ? await storageAt(backups) : backups);
+  const standing = standingOfHost(oneMachine !== undefined && oneMachine.data === undefined);
+  const given = typeof backups === 'string' ? await storageAt(backups) : backups;
+  const storage = withGzip(ownPartOf(given, standing));
   const maxGrowthBytes = node.serviceLimits.maxBackupGrowthBytes;
   const settings = {
     clusterName: node.clusterName,
     host: hostname(),
     secrets: secretIdentifiers(options.secret),
     adopts: options.adopts,
-    ...standingOfHost(oneMachine !== undefined && oneMachine.data === undefined),
-    isRestore: oneMachine?.restore !== undefined,
+    ...standing,
+    copySign: copySignOf(options, oneMachine),
     everyMs,
     maxGrowthBytes,
     isCustom: typeof backups !== 'string',
   };
   return new AutoBackups(storage, settings, environment, () => emptyRegistry(node));
+}
+
+/** A preview has production's address, and may start before production has claimed it. */
+function ownPartOf(storage: BackupStorage, standing: Partial<BackupSettings>): BackupStorage {
+  const { isPreview = false, environmentId = '' } = standing;
+  return isPreview && storage instanceof S3Storage
+    ? storage.folder(`preview-${environmentId}`)
+    : storage;
+}
+
+function copySignOf(
+  { restore, secret }: { readonly restore?: unknown; readonly secret?: unknown },
+  oneMachine: { readonly data?: unknown } | undefined,
+): BackupSettings['copySign'] {
+  // Replicas may keep `restore` in their variables through later deploys.
+  if (oneMachine === undefined) return restore === undefined ? undefined : 'unsure';
+  if (restore !== undefined) return 'drill';
+  const { isDevelopment, isProduction } = thisHost();
+  if (isDevelopment && !isProduction && secret !== undefined) return 'development';
+  // The owner's next deploy would have found its data in that directory.
+  return oneMachine.data === undefined ? undefined : 'unsure';
 }
 
 /** Returns what decides whose backups this process may take. */

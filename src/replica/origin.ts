@@ -29,7 +29,8 @@ export async function writeOrigin(
   const origin = chooseOrigin(facts);
   if (origin !== 'blocked') await writers[origin]();
   if (origin === 'backup' && facts.hasFile) {
-    const remedy = 'To begin from that file, give `backups` a new address';
+    const remedy =
+      'To begin from that file, stop all processes, and run `holdfast snapshot revert`';
     environment.log('warn', `\`restore\` is ignored, since there are backups. ${remedy}`);
   }
   return origin;

@@ -59,6 +59,20 @@ describe('beside the backups of a service', { concurrency: true }, () => {
     assert.equal(await count(railway('production')), 2);
   });
 
+  test('[AUTO-22] a drill with `restore`, and a laptop, fail beside their source', async (t) => {
+    const { service, count, saved, common } = programs(t);
+    await using source = service('shop', 'a', { secret: SECRET });
+    await source.start();
+    await source.registry.put('order', 'paid');
+    const { name } = await until('a backup', async () => (await saved())[0]);
+    const drill = count({ HOLDFAST_DATA: 'b', HOLDFAST_RESTORE: join(common.backups, name) });
+    const laptop = count({ HOLDFAST_DATA: 'c', NODE_ENV: 'development' });
+    await Promise.all([
+      assert.rejects(drill, /still runs, and this process has `restore`/),
+      assert.rejects(laptop, /seems to run in development/),
+    ]);
+  });
+
   test('[AUTO-16] a secret and a data directory restore without NODE_ENV', async (t) => {
     const { count } = programs(t);
     await count({ NODE_ENV: 'production', HOLDFAST_DATA: 'a' });
@@ -88,7 +102,7 @@ describe('a store with another origin', { concurrency: true }, () => {
   });
 
   test("[AUTO-24] one machine goes on from a replica's store only by a final backup", async (t) => {
-    const { service, root } = programs(t);
+    const { service, root, storage } = programs(t);
     const discover = `${await freeRange()}?expect=1`;
     const replica = service('former-replica', 'a', { discover, data: join(root, 'a') });
     await replica.start();
@@ -98,7 +112,11 @@ describe('a store with another origin', { concurrency: true }, () => {
     await assert.rejects(lacking.start(), /has the store of a replica.*final backup/);
     await lacking.stop();
     await sleep(600);
-    await using next = service('former-replica', 'a');
+    const list = storage.list.bind(storage);
+    const awayUntilMs = Date.now() + 1_500;
+    storage.list = (signal) =>
+      Date.now() < awayUntilMs ? Promise.reject(new Error('away')) : list(signal);
+    await using next = service('former-replica', 'a', { backups: storage });
     await next.start();
     assert.equal((await next.registry.get('order'))?.text(), 'paid');
   });
@@ -117,16 +135,6 @@ describe('a store with another origin', { concurrency: true }, () => {
     await logs(/cannot read owner-1.json: it is archived.*restore or delete it/);
     await storage.delete('owner-1.json');
     await started;
-  });
-
-  test('[AUTO-22] a drill with the option `restore` fails beside its source', async (t) => {
-    const { service, count, saved, common } = programs(t);
-    await using source = service('shop', 'a', { secret: SECRET });
-    await source.start();
-    await source.registry.put('order', 'paid');
-    const { name } = await until('a backup', async () => (await saved())[0]);
-    const drill = count({ HOLDFAST_DATA: 'b', HOLDFAST_RESTORE: join(common.backups, name) });
-    await assert.rejects(drill, /still runs, and this process has `restore`/);
   });
 
   test('[AUTO-13] the option `restore` takes an address', async (t) => {

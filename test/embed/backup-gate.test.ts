@@ -20,7 +20,7 @@ const NEWCOMER: Candidate = {
   rank: 1,
   mayTakeAnyRank: false,
   isPreview: false,
-  isRestore: false,
+  copySign: undefined,
   mayYield: true,
   adopts: undefined,
   platform: '',

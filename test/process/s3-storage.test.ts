@@ -10,6 +10,10 @@ import { test, type TestContext } from 'node:test';
 import { defaultClient, loadSdk } from '../../adapters/s3/client.ts';
 import { s3Storage } from '../../adapters/s3/index.ts';
 import { HoldfastError, MIB } from '../../src/base/index.ts';
+import { openBackups } from '../../src/embed/open-backups.ts';
+import { MemoryLogStore } from '../../src/log-store/index.ts';
+import { NodeLogger, systemEnvironment } from '../../src/node/index.ts';
+import { resolveOptions } from '../../src/server/lifecycle/server-options.ts';
 import { useLocalS3 } from '../support/aws-variables.ts';
 
 type Reply = (response: ServerResponse) => unknown;
@@ -45,6 +49,24 @@ async function mock(t: TestContext, ...replies: Reply[]) {
   useLocalS3((server.address() as AddressInfo).port);
   return { requests, storage: s3Storage('s3://bucket/shop/') };
 }
+
+test('[AUTO-22] a preview uses a folder of its own in the bucket', async (t) => {
+  const { requests } = await mock(t, failure(403, 'AccessDenied'));
+  const variables = { RENDER_SERVICE_ID: 'srv-7', IS_PULL_REQUEST: 'true' };
+  Object.assign(process.env, variables);
+  t.after(() => Object.keys(variables).forEach((name) => delete process.env[name]));
+  const node = resolveOptions({
+    id: 'a',
+    listen: '127.0.0.1:0',
+    peers: { a: '127.0.0.1:0' },
+    store: new MemoryLogStore(),
+  });
+  const environment = systemEnvironment(new NodeLogger({ log: () => undefined }));
+  const backups = await openBackups({ backups: 's3://bucket/shop' }, node, environment);
+  await backups!.recordedAddresses();
+  backups!.close();
+  assert.match(requests[0]!.url!, /^\/bucket\/shop\/preview-[\da-f]{16}\//);
+});
 
 test('[AUTO-10] a missing client names the command that installs it', async () => {
   await assert.rejects(loadSdk('./absent.js'), { code: 'wrong-driver', message: /npm install/ });
