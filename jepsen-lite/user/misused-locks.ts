@@ -2,6 +2,7 @@
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import type { ClusterClient, ClusterTest } from './cluster-test.ts';
 import { withWorkload } from './machine-workload.ts';
+import { OpenHolds } from './open-holds.ts';
 
 export class MisusedLocks {
   #overlap: string | undefined = undefined;
@@ -11,9 +12,11 @@ export class MisusedLocks {
   watch(test: ClusterTest): ClusterTest {
     const { workload } = test;
     return withWorkload(test, (client: ClusterClient, shared: void) => {
+      const registry = client.registry as RegistryClient;
+      const holds = new OpenHolds(registry);
       const running = workload(client, shared);
       Promise.resolve(running).then(
-        () => this.#inspect(client.registry as RegistryClient),
+        () => this.#inspect(registry, holds),
         () => undefined,
       );
       return running;
@@ -24,13 +27,14 @@ export class MisusedLocks {
   get lines(): readonly string[] {
     const lines = this.#overlap === undefined ? [] : [this.#overlap];
     if (this.#unreleased === undefined) return lines;
-    const text = `a client still held lock '${this.#unreleased}' when its workload returned`;
+    const when = 'when its workload returned, or until a fault';
+    const text = `a client still held lock '${this.#unreleased}' ${when}`;
     return [`${text}: call \`unlock\` in a \`finally\` block, or use \`withLock\``, ...lines];
   }
 
-  #inspect(registry: RegistryClient): void {
+  #inspect(registry: RegistryClient, holds: OpenHolds): void {
     const { overlap, unreleased } = registry.lockMistakes();
     this.#overlap ??= overlap;
-    this.#unreleased ??= unreleased;
+    this.#unreleased ??= unreleased ?? holds.firstName;
   }
 }

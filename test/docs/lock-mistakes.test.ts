@@ -50,3 +50,18 @@ for (const call of ['lock', 'acquire']) {
     assert.match(await warningsOf(code), /still held lock 'seats'/);
   });
 }
+
+test('[KIT-790] a forgotten unlock is reported also after the lock was lost', async () => {
+  const code = `
+    const lock = await registry.acquire('seats', { wait: '200ms' });
+    await registry.breakLock('seats', lock.token, 'like a fault');`;
+  assert.match(await warningsOf(code), /still held lock 'seats'/);
+});
+
+test('[LOCK-340] concurrent calls that name one session share a hold', async () => {
+  const code = `
+    const session = await registry.openSession();
+    await Promise.all([1, 2].map(() => registry.lock('runs', { session })));
+    await session.close();`;
+  assert.match(await warningsOf(code), /hold lock 'runs' at once/);
+});

@@ -68,9 +68,10 @@ export class LockCalls {
   async lock(name: Key, options: LockOptions): Promise<Lock> {
     knownOptions('lock', options);
     const key = encodeKey(name, 'name');
-    const hold = await this.#holdIn(key, 'lock', lockRequest(options), this.#warnings.origin());
+    const origin = this.#warnings.origin();
+    const hold = await this.#holdIn(key, 'lock', lockRequest(options), origin);
     hold.caller.handle = hold;
-    this.#warnings.locked(hold, options);
+    this.#warnings.locked(hold, options, origin);
     return hold;
   }
 

@@ -30,8 +30,8 @@ export class Caller {
   onLoss?: ((loss: Loss) => void) | undefined;
   /** Set only for a call of `lock`, whose hold `unlock(name)` may end. */
   handle?: LockRef | undefined;
-  /** Counts the functions of `withLock` from 1, in the order in which they began. */
-  functionNumber?: number;
+  /** Counts the functions of `withLock` and the holds of `lock` from 1, as they begin. */
+  number?: number;
 }
 
 /** The queue entries of one client. */

@@ -29,7 +29,7 @@ export const TRACKS_CALLS: boolean = context !== undefined;
 /** Where a call was made. */
 export interface Origin {
   readonly outer: readonly Hold[];
-  /** How many functions had begun. The call cannot be nested in a later one. */
+  /** How many functions and holds had begun. The call cannot be nested in a later one. */
   readonly begun: number;
 }
 
@@ -77,28 +77,32 @@ export class Warnings {
     const isBeside = context !== undefined || running.length > MAX_DEPTH;
     const overlaps = running.some(({ caller }) => {
       const isOuter = outer.some((one) => one.caller === caller);
-      return !isOuter && ((caller as Caller).functionNumber ?? 0) > (isBeside ? 0 : begun);
+      return !isOuter && ((caller as Caller).number ?? 0) > (isBeside ? 0 : begun);
     });
     if (overlaps && hold.mode !== 'shared') {
       const text = `several functions run at once under lock '${hold.name}' in one session`;
       const remedy = 'await nested ones in turn, and omit `session` from all others';
       this.#warnOnce('overlap', `${text}. A session holds a lock for all its calls: ${remedy}`);
     }
-    hold.caller.functionNumber = ++this.#begun;
+    hold.caller.number = ++this.#begun;
   }
 
   /**
    * Warns if `lock` has returned a lock that an earlier call still holds. A caller that locks again
-   * looks the same, unless it names the session.
+   * looks the same, unless it names the session, and calls after its first grant.
    */
-  locked(hold: Hold, { session }: LockOptions): void {
-    if (session !== undefined || hold.mode === 'shared' || this.#given.has('sharedHold')) return;
+  locked(hold: Hold, { session }: LockOptions, { begun }: Origin): void {
+    hold.caller.number = ++this.#begun;
+    if (hold.mode === 'shared' || this.#given.has('sharedHold')) return;
+    const isBeside = (caller: Caller): boolean =>
+      caller !== hold.caller && (session === undefined || (caller.number ?? 0) > begun);
     const isShared = hold.entry.state.users.some(
-      ({ caller, kind, stage }) => caller !== hold.caller && kind === 'lock' && stage === 'holding',
+      ({ caller, kind, stage }) =>
+        kind === 'lock' && stage === 'holding' && isBeside(caller as Caller),
     );
     if (!isShared) return;
     const text = `several calls of one client hold lock '${hold.name}' at once`;
-    const rule = '`lock` excludes only other clients. To exclude all callers, use `withLock`';
+    const rule = '`lock` excludes only other sessions. To exclude all callers, use `withLock`';
     this.#warnOnce('sharedHold', `${text}: ${rule} or \`acquire\`; ${REMEDY}`);
   }
 
