@@ -84,18 +84,16 @@ export class StoredSessions {
   /** Resolves to the session's `createRevision`; undefined if an empty one was not stored. */
   async create(id: string, data: Fields, ttlMs: number): Promise<number | undefined> {
     const parts = partsOf(id, data);
-    await this.#refresh();
-    if (this.#isNearlyFull) {
+    if (await this.#refresh()) {
       warnOnce('HOLDFAST_SESSIONS_FULL', `old sessions will soon end early: ${this.#advice()}`);
       if (Object.keys(data).every((name) => name === 'cookie')) return undefined;
     }
-    while (
-      this.#count.value + parts.length > this.#bound.maxKeys &&
-      (await this.#oldest.endSome())
-    ) {
+    // Above a lowered bound, a login only has to leave the store smaller than it has found it.
+    const maxKeys = Math.max(this.#bound.maxKeys, this.#count.value - 1);
+    while (this.#count.value + parts.length > maxKeys && (await this.#oldest.endSome())) {
       await this.#count.refresh();
     }
-    this.#checkRoom(parts.length, 1);
+    this.#checkRoom(parts.length, maxKeys);
     return this.#count.add(parts.length, this.#write(id, parts, ttlMs));
   }
 
@@ -113,7 +111,7 @@ export class StoredSessions {
       const growth = Math.max(parts.length - stored.partCount, 0);
       if (growth > 0) {
         await this.#refresh();
-        this.#checkRoom(growth, GROWTH_SHARE);
+        this.#checkRoom(growth, GROWTH_SHARE * this.#bound.maxKeys);
       }
       const write = this.#write(id, parts, ttlMs, isUnchanged(stored));
       if ((await this.#count.add(growth, write)) !== undefined) return;
@@ -177,17 +175,20 @@ export class StoredSessions {
     return succeeded ? results[1]?.createRevision : undefined;
   }
 
-  async #refresh(): Promise<void> {
+  /** Resolves to whether the store is nearly full. Only then does it need the current bound. */
+  async #refresh(): Promise<boolean> {
     await this.#count.refresh();
-    if (this.#isNearlyFull) await this.#bound.refresh(this.#count.value);
+    if (!this.#isNearlyFull) return false;
+    await this.#bound.refresh(this.#count.value);
+    return this.#isNearlyFull;
   }
 
   get #isNearlyFull(): boolean {
     return this.#count.value >= WARNING_SHARE * this.#bound.maxKeys;
   }
 
-  #checkRoom(keys: number, share: number): void {
-    if (this.#count.value + keys <= share * this.#bound.maxKeys) return;
+  #checkRoom(keys: number, maxKeys: number): void {
+    if (this.#count.value + keys <= maxKeys) return;
     throw new HoldfastError('state-full', `the session was not saved: ${this.#advice()}`);
   }
 

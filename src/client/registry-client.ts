@@ -1,4 +1,5 @@
 import { SharedCall } from '../base/index.ts';
+import type { StateReport } from '../protocol/index.ts';
 import { ClientAccess } from './access/cluster-access.ts';
 import type { ClusterAccess } from './api/access.ts';
 import type { AnyMapOptions } from './api/any-map-options.ts';
@@ -331,11 +332,11 @@ export class RegistryClient implements Registry {
     return this.#lockCalls.mistakes();
   }
 
-  /** Resolves to the bytes that the state may take; undefined if no node reports a limit. */
-  async stateLimit(): Promise<number | undefined> {
+  /** Resolves to the bytes that the state takes and may take, if a node reports a limit. */
+  async stateUse(): Promise<StateReport | undefined> {
     const { link, settings } = this.#calls;
     const call = { repeatable: true, timeoutMs: settings.requestTimeoutMs };
-    return statusIn(await link.call({ ...call, request: { type: 'status' } })).state?.limitBytes;
+    return statusIn(await link.call({ ...call, request: { type: 'status' } })).state;
   }
 
   get functions(): RunningFunctions {

@@ -220,6 +220,17 @@ test('[FRAMEWORK-10] a store that is full of used sessions ends the idlest', asy
   assert.equal(await sessions.length(), 4);
 });
 
+test('[FRAMEWORK-8] above a lowered maxKeys, a login waits for one round only', async () => {
+  await using node = testService();
+  const former = sessionsOf(node.registry, 1_000);
+  await Promise.all(times(600, (at) => former.set(`old${at}`, login())));
+  const sessions = sessionsOf(node.registry, 400);
+  await sessions.set('ada', login());
+  assert.deepEqual([await sessions.get('ada'), await sessions.length()], [login(), 599]);
+  await Promise.all(times(300, (at) => sessions.set(`new${at}`, login())));
+  assert.ok((await sessions.length()) < 599);
+});
+
 test('creating a store starts nothing, and names a wrong argument', async () => {
   await using node = Holdfast.service('express-stores');
   const { registry } = node;
@@ -293,8 +304,17 @@ test("[FRAMEWORK-12] the default bound follows the state's limit, and spares job
   assert.equal(Math.max(...counts), 12_000);
 });
 
+test('[FRAMEWORK-12] sessions leave room for jobs beside much other data', async () => {
+  const state = { usedBytes: 640_000 * 1_024, limitBytes: 1_000_000 * 1_024 };
+  const bound = new SessionBound({ stateUse: async () => state } as unknown as Registry, undefined);
+  await bound.refresh(7_500);
+  assert.equal(bound.maxKeys, 7_500 + 100_000);
+});
+
 test('[FRAMEWORK-12] a store that starts under a lowered limit keeps the logins', async (t) => {
-  const registry = { stateLimit: () => Promise.resolve(4_096) } as unknown as Registry;
+  const registry = {
+    stateUse: () => Promise.resolve({ usedBytes: 0, limitBytes: 4_096 }),
+  } as unknown as Registry;
   const boundAt = async (keys: number, maxKeys?: number): Promise<SessionBound> => {
     const bound = new SessionBound(registry, maxKeys);
     await bound.refresh(keys);

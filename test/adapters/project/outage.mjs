@@ -47,6 +47,8 @@ const [cache, otherCache] = [1, 2].map(() => new Keyv({ store: keyvStore(registr
 const [cookie] = (await post('/login')).headers.get('set-cookie').split(';');
 for (const key of ['replaced', 'deleted', 'grown']) await cache.set(key, 'old');
 assert.equal(await cache.get('replaced'), 'old');
+const cleared = new Keyv({ store: keyvStore(registry, 'cleared/') });
+await cleared.set('key', 'old');
 
 assert.equal((await signUp()).status, 200);
 assert.equal(await statusOf('/login/freeze'), 200);
@@ -56,10 +58,12 @@ const [statuses, signup, missed] = await Promise.all([
   cache.get('grown'),
   cache.set('replaced', 'new'),
   cache.delete('deleted'),
+  cleared.clear(),
 ]);
 assert.deepEqual([statuses, signup.status, missed], [[500, 500, 500], 500, undefined]);
 holder.kill('SIGCONT');
 await registry.put('probe', '', { timeout: '30s' });
+assert.equal(await cleared.get('key'), undefined);
 for (const key of ['replaced', 'deleted']) {
   assert.equal(await cache.get(key), undefined);
   for (let left = 300; await otherCache.get(key); await sleep(100)) assert.ok(--left > 0, key);
