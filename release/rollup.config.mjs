@@ -32,7 +32,7 @@ const PROGRAMS = [
   'src/cli/library.js',
   'src/cli/library-hooks.js',
   'src/cli/lock-guard.js',
-  'src/embed/service/service-worker.js',
+  'src/embed/service/holdfast-worker.js',
   'src/log-store/conformance/crash-child.js',
   'jepsen-lite/cli/seed-thread.js',
   'jepsen-lite/explain/replica-thread.js',

@@ -17,7 +17,7 @@ import type {
 } from '../node/index.ts';
 import type { ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
-import { processMetrics } from './process-metrics.ts';
+import { ofProgram, processMetrics } from './process-metrics.ts';
 import { membersOf, type ServerOptions } from '../server/index.ts';
 import { provenTls, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
 import { isOfSecret, secretTls } from '../wire/index.ts';
@@ -176,7 +176,7 @@ export abstract class NodeControls implements AsyncDisposable {
 
   metrics(): readonly Metric[] {
     return [
-      ...this.#node.metrics(),
+      ...this.#node.metrics().map(ofProgram),
       ...this.#connections.metrics(),
       ...processMetrics(this.certificateExpiresAt),
     ];

@@ -47,9 +47,10 @@ export class Leaderships {
     follower.changed(this.#led?.term, this.#led?.lease);
   }
 
-  /** Whether the program has asked for leaderships. */
-  get isRead(): boolean {
-    return this.#isWatched || this.#follower?.isRead === true;
+  /** Whether the program has asked for leaderships. A member would be part of a public type. */
+  static isRead(leaderships: Leaderships): boolean {
+    const follower = leaderships.#follower;
+    return leaderships.#isWatched || (follower !== undefined && Leaderships.isRead(follower));
   }
 
   /** Ends all iterations, once the node has stopped. */

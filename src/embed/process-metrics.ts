@@ -44,6 +44,11 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
   ];
 }
 
+/** In a service's Worker, the delays of the program's event loop replace those of the node's. */
+export function ofProgram(metric: Metric): Metric {
+  return programThread.report?.replaced.find(({ name }) => name === metric.name) ?? metric;
+}
+
 /**
  * Returns the resident set size, or no sample if the process is out of file descriptors, since
  * reading the size needs one.

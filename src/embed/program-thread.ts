@@ -7,6 +7,8 @@ export interface ProgramReport {
   /** How long its event loop has been busy. */
   readonly busyMs: number;
   readonly work: readonly Metric[];
+  /** These replace the node's metrics of the same names. */
+  readonly replaced: readonly Metric[];
 }
 
 export const programThread: {

@@ -18,7 +18,7 @@ const CALM_MS = 5_000;
 /** A write that takes this long is late. The pool is full if an empty task then waits too. */
 const QUEUED_MS = 50;
 /** Bursts recur, and the first write of each would wait again. */
-const POOL_CALM_MS = 600_000;
+const POOL_CALM_MS = 24 * 3_600_000;
 /** A slow disk blocks the program for at most this share of the time, and this long at once. */
 const WAIT_SHARE = 0.1;
 const MAX_WAIT_MS = 50;

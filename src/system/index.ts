@@ -16,6 +16,6 @@ export {
   setTimeout,
 } from './timers.ts';
 export { SAME_REQUEST_MS, STOP_SIGNALS } from './signals.ts';
-export { printToStderr } from './stderr.ts';
+export { printToStderr, redirectStderr } from './stderr.ts';
 export { warnOnce } from './warnings.ts';
 export { systemTimers, type TimerSource } from './timer-source.ts';

@@ -1,7 +1,7 @@
 /** A service whose node runs in a Worker, as its program sees it. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -11,6 +11,7 @@ import { s3Storage } from '../../adapters/s3/index.ts';
 import { DirectoryStorage } from '../../src/backups/index.ts';
 import { optionsForThread } from '../../src/embed/service/thread-start.ts';
 import { withVariables } from '../../src/embed/service/variables.ts';
+import { holderFolder } from '../../src/log-store/lock/holder-file.ts';
 import { connect, defineStateMachine, FileLogStore, Holdfast, ofType } from '../../src/index.ts';
 import type { HoldfastService, ServiceOptions } from '../../src/index.ts';
 import { freeAddresses } from '../support/ports.ts';
@@ -92,13 +93,18 @@ test("[SERVICE-80] metrics have the program's jobs, and the usual limit", async 
 });
 
 test("[SERVICE-80] the metrics of the process include the program's thread", async (t) => {
-  const node = services(t).service();
+  const { service, lines } = services(t);
+  const node = service();
   await node.start();
   const read = (name: string) => node.metrics().find((one) => one.name === name)!.samples[0]!.value;
   const busy = () => read('holdfast_event_loop_busy_seconds_total');
   const before = busy();
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_000);
-  await until('the block counts', () => busy() - before >= 1);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5_200);
+  await until('the block counts', () => busy() - before >= 5);
+  await until('a warning', () => lines.some((line) => /event loop was blocked for/.test(line)));
+  const delays = node.metrics().filter(({ name }) => name === 'holdfast_event_loop_delay_seconds');
+  assert.equal(delays.length, 1);
+  assert.ok(delays[0]!.samples.find(({ suffix }) => suffix === '_sum')!.value >= 5);
   const kept = Array.from({ length: 20_000_000 }, () => 0.5);
   await until('the array counts', () => read('holdfast_process_heap_bytes') > 8 * kept.length);
 });
@@ -210,6 +216,35 @@ test('[SERVICE-81] a script exits by itself, and its blocked thread loses its lo
   await client.registry.lock('held', { wait: '1m' });
   const probe = fetch(`http://${listen}/livez`, { signal: AbortSignal.timeout(500) });
   await assert.rejects(probe, { name: 'TimeoutError' });
+});
+
+test('[SERVICE-81] a hung program fails its probe, also without the store', async () => {
+  await using project = new Project();
+  await project.serve(1);
+  const file = join(holderFolder(join(project.path, '.holdfast/shop')), 'address');
+  writeFileSync(file, JSON.stringify({ ...project.holder(), network: 'another' }));
+  const [listen] = await freeAddresses(1);
+  const hangs = `await node.start(); console.log('serves');
+    process.on('SIGUSR2', () => { console.log('hangs'); block(); });`;
+  project.write('hangs.mjs', PRELUDE + hangs);
+  const other = project.start(['hangs.mjs'], { ...THREAD, HOLDFAST_HTTP: listen });
+  await prints(other, /serves/);
+  assert.equal((await fetch(`http://${listen}/livez`)).status, 200);
+  process.kill(other.pid, 'SIGUSR2');
+  await prints(other, /hangs/);
+  const probe = fetch(`http://${listen}/livez`, { signal: AbortSignal.timeout(500) });
+  await assert.rejects(probe, { name: 'TimeoutError' });
+});
+
+test("[SERVICE-80] the Worker's warnings pass the program's console, as pm2 needs", async () => {
+  await using project = new Project();
+  project.write('first.mjs', `${PRELUDE} await node.registry.put('key', ''); await node.stop();`);
+  const backups = join(project.path, 'backups');
+  assert.equal(await project.start(['first.mjs'], { HOLDFAST_BACKUPS: backups }).ended, 0);
+  const capture = "console.error = (_, line) => console.log('captured', line);";
+  project.write('next.mjs', `${PRELUDE} ${capture} await node.start();`);
+  const restores = { ...THREAD, HOLDFAST_DATA: 'next', HOLDFAST_RESTORE: backups };
+  await prints(project.start(['next.mjs'], restores), /^captured .* had no data/m);
 });
 
 test('[SERVICE-80] a reload turns the thread on and off, and loses no write or lock', async () => {

@@ -18,6 +18,7 @@ import { sourceOfRestore } from '../find-backup.ts';
 import { httpBinding } from '../http-options.ts';
 import { onDemand } from '../on-demand.ts';
 import { openBackups } from '../open-backups.ts';
+import { programThread } from '../program-thread.ts';
 import { startWithParts, type RegistryNodeSetup, type StartedRegistry } from '../registry-node.ts';
 import type { BackendEvents, OpenBackend } from './backend.ts';
 import { HolderLock } from './holder-lock.ts';
@@ -186,7 +187,7 @@ async function serveProbes({ path, setup }: Local, signal: AbortSignal): Promise
   const holder = readHolder(path);
   if (binding.type !== 'own' || !holder || socketTo(path, holder) === undefined) return;
   const http = await onDemand.http();
-  if (!signal.aborted) onAbort(signal, http.serveProbes(binding.listen));
+  if (!signal.aborted) onAbort(signal, http.serveProbes(binding.listen, programThread.ask));
 }
 
 function startOf(

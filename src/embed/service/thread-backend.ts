@@ -5,7 +5,7 @@ import { MIB, STOP_STEP_MS, workerLimitMs } from '../../base/index.ts';
 import { workMetrics } from '../../client/calls/work-metrics.ts';
 import type { ConnectSettings } from '../../client/values/settings.ts';
 import { NodeLogger } from '../../node/index.ts';
-import { processMemory } from '../../system/index.ts';
+import { printToStderr, processMemory } from '../../system/index.ts';
 import { useDnsServer } from '../../wire/index.ts';
 import { Leaderships } from '../leaderships.ts';
 import type { ProgramReport } from '../program-thread.ts';
@@ -15,6 +15,7 @@ import { NO_MACHINES } from '../thread/thread-node.ts';
 import { WorkerLink } from '../thread/worker-link.ts';
 import type { ServiceOptions } from './api.ts';
 import type { Backend, BackendEvents, NodeView, OpenBackend } from './backend.ts';
+import { ProgramStalls } from './program-stalls.ts';
 import type { BackendSetup, StartedBackend } from './thread-contract.ts';
 import { routeToHolder, routeToReplicas, type BackendLink } from './thread-route.ts';
 
@@ -36,6 +37,7 @@ interface Running {
   readonly worker: Worker;
   readonly link: BackendLink;
   readonly leading: Leaderships;
+  readonly stalls: ProgramStalls;
 }
 
 export async function openInThread(
@@ -48,15 +50,17 @@ export async function openInThread(
   // The Worker has filtered its lines by level.
   const lines = new NodeLogger({ log: log ?? (() => undefined), logLevel: 'debug' });
   const leading = new Leaderships(client.clusterName);
+  const stalls = new ProgramStalls(new NodeLogger({ ...options, ...(log && { log }) }).warn);
   const link: BackendLink = new WorkerLink(environmentWith(worker, lines), lines, !!log, {
-    report: programReport,
-    readsLeaderships: () => leading.isRead,
+    report: () => programReport(stalls),
+    readsLeaderships: () => Leaderships.isRead(leading),
+    print: printToStderr,
   });
   const started = await link.start(signal).catch((error: unknown) => {
     void worker.terminate();
     throw error;
   });
-  return openedIn({ backend, client, worker, link, leading }, started, events);
+  return openedIn({ backend, client, worker, link, leading, stalls }, started, events);
 }
 
 function startWorker(file: string, workerData: BackendSetup): Worker {
@@ -71,7 +75,7 @@ function startWorker(file: string, workerData: BackendSetup): Worker {
 }
 
 function openedIn(running: Running, started: StartedBackend, events: BackendEvents): OpenBackend {
-  const { backend, client, worker, link } = running;
+  const { backend, client, worker, link, stalls } = running;
   const { shared, stop } = backend;
   for (const server of started.dnsServers) useDnsServer(server);
   const route =
@@ -83,7 +87,9 @@ function openedIn(running: Running, started: StartedBackend, events: BackendEven
   // As without a thread, only a replica keeps a script from exiting.
   link.calls.unref();
   if (shared !== undefined) worker.unref();
+  stalls.start();
   const failed = link.run(view.leading).then((why) => {
+    stalls.stop();
     if (shared !== undefined) events.hosts(undefined);
     view.leading.end();
     if (why !== undefined) route.giveUp(why.message);
@@ -105,12 +111,12 @@ function openedIn(running: Running, started: StartedBackend, events: BackendEven
   };
 }
 
-function viewOf({ client, link, leading }: Running): NodeView {
+function viewOf({ client, link, leading, stalls }: Running): NodeView {
   return {
     leading,
     localMachines: { registry: () => NO_MACHINES },
     status: () => link.status(),
-    metrics: () => link.read('metrics', programReport()) ?? workMetrics(),
+    metrics: () => link.read('metrics', programReport(stalls)) ?? workMetrics(),
     renewCertificates(tls) {
       link.change('renewCertificates', tls);
       // The client reads this object for each connection.
@@ -119,10 +125,11 @@ function viewOf({ client, link, leading }: Running): NodeView {
   };
 }
 
-function programReport(): ProgramReport {
+function programReport({ delays }: ProgramStalls): ProgramReport {
   return {
     heapBytes: getHeapStatistics().used_heap_size,
     busyMs: performance.eventLoopUtilization().active,
     work: plainMetrics(workMetrics()),
+    replaced: plainMetrics([delays]),
   };
 }

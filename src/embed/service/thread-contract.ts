@@ -51,4 +51,5 @@ export interface BackendReads {
 export interface ServiceCalls extends ProgramCalls {
   report(): ProgramReport;
   readsLeaderships(): boolean;
+  print(line: string): void;
 }

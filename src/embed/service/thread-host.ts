@@ -3,6 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { stopPlan, type HoldfastError, type StopPlan } from '../../base/index.ts';
 import { defaultSettings, NodeLogger, type LogLevel } from '../../node/index.ts';
 import type { OwnChannel } from '../../protocol/index.ts';
+import { redirectStderr } from '../../system/index.ts';
 import { dnsServersInUse, type ClientProgram } from '../../wire/index.ts';
 import { Leaderships } from '../leaderships.ts';
 import { programThread } from '../program-thread.ts';
@@ -41,6 +42,8 @@ export class BackendHost implements BackendCalls {
     programThread.ask = async () => {
       programThread.report = await this.#program.call('report');
     };
+    // pm2 and loggers capture only the standard error of the program's thread.
+    redirectStderr((line) => this.#program.notify('print', line));
     this.#program.notify('serving');
   }
 

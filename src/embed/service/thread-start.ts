@@ -9,7 +9,7 @@ import type { Backend } from './backend.ts';
 import { callSiteOf } from './reloads.ts';
 import type * as ThreadCode from './thread-backend.ts';
 
-const WORKER_FILE = 'service-worker.js';
+const WORKER_FILE = 'holdfast-worker.js';
 const WITHOUT_THREAD = 'leave out `thread` (HOLDFAST_THREAD)';
 const REMEDIES: Readonly<Partial<Record<keyof ServiceOptions, string>>> = {
   machines: 'run the node with Holdfast.serveThread, as in docs/developers/how-to/worker-thread.md',

@@ -7,13 +7,19 @@ const ELSEWHERE = 'this port has only probes, while another container holds the 
 const MAX_CONNECTIONS = 100;
 const SILENCE_MS = 5_000;
 
-/** Returns a function that frees the port for this process's own node. */
-export function serveProbes(where: HostAndPort): () => void {
+/**
+ * Returns a function that frees the port for this process's own node.
+ * @param beforeProbe each response waits for its result
+ */
+export function serveProbes(where: HostAndPort, beforeProbe?: () => Promise<void>): () => void {
   const server = createServer(({ url = '' }, response) => {
     const [, probe] = PROBES.exec(url) ?? [];
-    response.writeHead(probe ? 200 : 404, { connection: 'close' });
-    if (probe === undefined) response.end(ELSEWHERE);
-    else response.end(probe === 'health' ? '{"health":"true"}' : 'ok');
+    const respond = (): void => {
+      response.writeHead(probe ? 200 : 404, { connection: 'close' });
+      if (probe === undefined) response.end(ELSEWHERE);
+      else response.end(probe === 'health' ? '{"health":"true"}' : 'ok');
+    };
+    Promise.resolve(beforeProbe?.()).then(respond, () => response.destroy());
   });
   server.maxConnections = MAX_CONNECTIONS;
   server.setTimeout(SILENCE_MS);

@@ -34,7 +34,7 @@ export class PeerDates {
   get lagMs(): number {
     const ownMs = this.#ownMs;
     const reports = [...this.#reports.values()];
-    // Whoever has set this clock since a report may have set the peer's too.
+    // If this clock was set since a report, the peer's clock may have been set too.
     if (reports.some((one) => Math.abs(one.ownMs - ownMs) > TOLERANCE_MS)) return 0;
     const lagMs = this.#reachedBy(reports) - ownMs;
     return lagMs > TOLERANCE_MS ? lagMs : 0;
