@@ -92,6 +92,18 @@ test('[LOAD-4] further callers of a busy lock wait in their client, in order', a
   assert.deepEqual(order, many(151, Number));
 });
 
+test('[LOAD-4] each of many busy locks gets few callers', async () => {
+  const { registry, another, time, run } = raisedHarness();
+  const holder = another();
+  const holds = await run(Promise.all(many(40, (at) => holder.acquire(`busy/${at}`))));
+  const calls = many(40, (at) => registry.withLock(`busy/${at}`, nothing));
+  await time.advance(100);
+  calls.push(...many(20, () => registry.withLock('busy/39', nothing)));
+  await time.advance(100);
+  assert.equal((await run(registry.lockQueue('busy/39'))).length, 1 + 4);
+  await run(Promise.all([...holds.map((hold) => hold.unlock()), ...calls]));
+});
+
 test('[LEVEL-53] a write that waits for an absent member gives way to a later one', async () => {
   const { registry, cluster, time, run } = raisedHarness();
   await run(registry.put('key', ''));

@@ -10,7 +10,11 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { textOf } from '../values/records.ts';
 import type { LockRequest } from './lock-values.ts';
 
-const QUEUED_CALLERS = { min: 128, max: 128, isErratic: true };
+/**
+ * The more locks are busy, the fewer callers each gets, since releases wait behind all their
+ * requests. With 128 for each of 200 locks, an overload left 0.06 of the rate instead of 0.87.
+ */
+const QUEUED_CALLERS = { most: 128, least: 4 };
 
 export class BusyLocks {
   readonly #environment: ClientEnvironment;
@@ -23,7 +27,10 @@ export class BusyLocks {
   /** Counts a lock as busy at least until `granted` has settled. */
   during<T>(name: ByteString, granted: Promise<T>): Promise<T> {
     if (this.#gates.has(name)) return granted;
-    const gate = new CallGate(this.#environment, QUEUED_CALLERS, () => tooManyWaiters(name));
+    const { most, least } = QUEUED_CALLERS;
+    const size = Math.max(least, Math.floor(most / (this.#gates.size + 1)));
+    const sizes = { min: size, max: size, isErratic: true };
+    const gate = new CallGate(this.#environment, sizes, () => tooManyWaiters(name));
     this.#gates.set(name, gate);
     gate.tryEnter();
     return this.#leaveAfter(name, gate, granted);
