@@ -21,6 +21,7 @@ import { Guard } from '../../dist/jepsen-lite/real/guard.js';
 import { catalogOf } from '../../dist/src/backups/catalog.js';
 import { freeRange } from '../../dist/test/support/ports.js';
 import { untilWith } from '../../dist/test/support/until.js';
+import { THREAD_VARIABLE } from '../../dist/test/support/thread-variable.js';
 import { startSeaweed } from './seaweed.mjs';
 
 const RECREATES = process.argv.includes('--quick') ? 1 : 5;
@@ -52,7 +53,10 @@ const valueIn = async (registry, key) => (await registry.get(key))?.text();
 const newDisk = () => ({ HOLDFAST_DATA: mkdtempSync(join(directory, 'data-')) });
 
 function startReplica(env) {
-  const child = fork('test/backups/replica.mjs', { env: { ...newDisk(), ...env }, silent: true });
+  const child = fork('test/backups/replica.mjs', {
+    env: { ...THREAD_VARIABLE, ...newDisk(), ...env },
+    silent: true,
+  });
   guard.begun(child.pid);
   return Object.assign(child, { ended: once(child, 'exit').then(() => guard.ended(child.pid)) });
 }

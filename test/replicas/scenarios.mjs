@@ -8,6 +8,7 @@ import { inPackage } from '../../dist/test/docs/compile.js';
 import { Project } from '../../dist/test/service/one-machine/project.js';
 import { freeAddresses } from '../../dist/test/support/ports.js';
 import { thirdOf } from '../../dist/test/support/thirds.js';
+import { THREAD_VARIABLE } from '../../dist/test/support/thread-variable.js';
 import { startDns } from './dns.mjs';
 import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
@@ -58,6 +59,7 @@ async function deleteWhileStarting(scenario, isLong) {
     });
     scenario.write(`${name}.mjs`, program);
     const pod = scenario.start([`${name}.mjs`], {
+      ...THREAD_VARIABLE,
       HOLDFAST_DISCOVER: discover,
       HOLDFAST_SECRET: secret,
       HOLDFAST_DATA: join(scenario.directory, name),

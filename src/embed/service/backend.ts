@@ -50,6 +50,8 @@ export interface Backend {
   readonly description: string;
   /** The data directory, if the processes of this machine share one. */
   readonly shared?: string;
+  /** Set for a release command that becomes a client if the service's instance runs. */
+  readonly mayBeClient?: boolean;
   /** Whether the data are gone once all processes have ended. */
   readonly isEphemeral: boolean;
   readonly hasBackups?: boolean;

@@ -38,7 +38,7 @@ export function backendOf(
     options.discover === 'local'
       ? asLocal(client(), options, log, isServer)
       : asReplica(name, options, log);
-  return thread ? inThread(backend, client(), options) : backend;
+  return thread && backend.mayBeClient !== true ? inThread(backend, client(), options) : backend;
 }
 
 function clientSettings(

@@ -48,6 +48,7 @@ export function asLocal(
   const place = describeData(path, options.store);
   return {
     mode: 'local',
+    mayBeClient: command?.endpoint !== undefined,
     description: command?.endpoint
       ? `has no volume, so it uses the instance at ${command.endpoint} if that runs`
       : `shares the data in ${place} with the other processes of this machine`,
