@@ -3,6 +3,7 @@ import { RELEASE } from '../../base/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { MemberStatus, StatusReport } from '../../protocol/index.ts';
 import type { MachineSize, RegistryView } from '../../registry/index.ts';
+import { membersOf } from './member-report.ts';
 
 /** The parts of the report that `NodeStatus` lacks. */
 interface ReportExtras {
@@ -83,24 +84,6 @@ export function backupsOf(
   const problem = backups.problem && "backups fail: see the leader's log";
   const otherCluster = backups.otherCluster && 'the backups belong to another cluster';
   return { backups: { ...backups, address: '', problem, otherCluster } };
-}
-
-export function membersOf(status: NodeStatus): MemberStatus[] {
-  const { membership } = status;
-  if (membership === undefined) {
-    return (status.replica?.replicas ?? []).map(({ id, address, role }) => {
-      return { id, address, role: role === 'voter' ? 'voter' : 'learner' };
-    });
-  }
-  const voting = new Set([...membership.voters, ...membership.outgoing]);
-  return Object.entries(membership.members).map(([id, member]) => {
-    const role = voting.has(id as NodeStatus['id']) ? 'voter' : 'learner';
-    const known = status.level?.members.find((one) => one.id === id);
-    const { release, newestLevel } = known ?? {};
-    const shown = { id, address: member.address, role } as const;
-    if (release === undefined || newestLevel === undefined) return shown;
-    return { ...shown, release, newestLevel };
-  });
 }
 
 /**
