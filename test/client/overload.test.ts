@@ -1,7 +1,8 @@
 /** A client that makes more calls than its cluster can serve. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HoldfastError } from '../../src/client/index.ts';
+import { Outage } from '../../src/client/calls/rejections.ts';
+import { HoldfastError } from '../../src/client/index.ts';
 import { decodeCommand, MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
 
@@ -102,6 +103,55 @@ test('[LOAD-4] each of many busy locks gets few callers', async () => {
   await time.advance(100);
   assert.equal((await run(registry.lockQueue('busy/39'))).length, 1 + 4);
   await run(Promise.all([...holds.map((hold) => hold.unlock()), ...calls]));
+});
+
+test('[LOAD-1] local reads do not wait behind those that need a leader', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', 'value'));
+  cluster.fateOf = (request) =>
+    request.type === 'query' && request.consistency !== 'local'
+      ? { type: 'lost' }
+      : { type: 'served' };
+  const stuck = many(4_200, () => failure(registry.get('key')));
+  await time.advance(100);
+  const local = await run(registry.get('key', { consistency: 'local', timeout: '1s' }));
+  assert.equal(local?.text(), 'value');
+  await run(Promise.all(stuck));
+});
+
+test('[LOAD-1] reads of keys do not wait behind lists', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', 'value'));
+  cluster.fateOf = () => ({ type: 'lost' });
+  const stuck = many(4_200, () => failure(registry.list()));
+  await time.advance(100);
+  cluster.fateOf = () => ({ type: 'served' });
+  assert.equal((await run(registry.get('key', { timeout: '1s' })))?.text(), 'value');
+  await run(Promise.allSettled(stuck));
+});
+
+test('[LOAD-1] in an outage, a rejection has the code of the sent calls', () => {
+  const outage = new Outage();
+  const codeNow = () => outage.rejection('timeout', 'write').code;
+  outage.note(new HoldfastError('no-quorum', 'two voters are away', { outcome: 'unknown' }));
+  outage.note(new HoldfastError('aborted', 'its caller has left'));
+  assert.deepEqual(
+    [codeNow(), outage.rejection('timeout', 'write').outcome],
+    ['no-quorum', 'not-applied'],
+  );
+  outage.end();
+  assert.equal(codeNow(), 'timeout');
+});
+
+test('[LOAD-2] one pause of the cluster fails no update that still has time', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  cluster.fateOf = ({ type }) => ({ type: type === 'query' ? 'held' : 'served' });
+  const updated = registry.update('key', () => 'new');
+  await time.advance(4_000);
+  cluster.fateOf = () => ({ type: 'served' });
+  for (const respond of cluster.held.splice(0)) respond();
+  assert.equal((await run(updated))?.text(), 'new');
 });
 
 test('[LEVEL-53] a write that waits for an absent member gives way to a later one', async () => {

@@ -15,15 +15,22 @@ function node(servedPerStep: number) {
   const queue: (() => void)[] = [];
   const clients: (() => void)[] = [];
   const tally = { served: 0, late: 0, rejected: 0 };
-  const addClient = (callsPerStep: number) => {
+  const addClient = (callsPerStep: number, abortsAfterMs?: number) => {
     const gate = new CallGate(time, REQUEST_WINDOW, () => overloadError('timeout', 'call'));
     const send = (deadline: CallDeadline) =>
       queue.push(() => {
-        tally[time.now() < deadline.deadlineMs ? 'served' : 'late']++;
+        const isInTime = time.now() < deadline.deadlineMs && deadline.signal?.aborted !== true;
+        tally[isInTime ? 'served' : 'late']++;
         gate.leave(deadline);
       });
     clients.push(() => {
-      const deadline = { deadlineMs: time.now() + TIMEOUT_MS, signal: undefined };
+      const caller = abortsAfterMs === undefined ? undefined : new AbortController();
+      if (caller) time.setTimer(abortsAfterMs!, () => caller.abort());
+      const deadline = {
+        deadlineMs: time.now() + TIMEOUT_MS,
+        timeoutMs: TIMEOUT_MS,
+        signal: caller?.signal,
+      };
       for (let i = 0; i < callsPerStep; i++) {
         if (gate.tryEnter()) send(deadline);
         else gate.wait(deadline).then(send, () => tally.rejected++);
@@ -50,6 +57,15 @@ test('[LOAD-1] clients that join an overload one by one send no call too late', 
   await run(6_000);
   assert.equal(tally.late, 0);
   assert.ok(tally.served > 85_000 && tally.rejected > 0, JSON.stringify(tally));
+});
+
+test('[LOAD-1] calls that a signal limits keep the rate too', async () => {
+  const { tally, addClient, run } = node(10);
+  addClient(20, 2_000);
+  await run(10_000);
+  const { served, late } = tally;
+  await run(10_000);
+  assert.deepEqual([tally.served - served, tally.late], [5_000, late]);
 });
 
 test('[LOAD-2] a node whose responses become slow keeps its rate', async () => {

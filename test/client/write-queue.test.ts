@@ -1,6 +1,7 @@
 /** The error of a write that times out in the queue of its client. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Outage } from '../../src/client/calls/rejections.ts';
 import { Place, WriteQueue, type QueuedWrite } from '../../src/client/calls/write-queue.ts';
 import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 
@@ -8,7 +9,11 @@ import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 function timeoutMessage(wasSent: boolean): string {
   let nowMs = 0;
   const environment = { now: () => nowMs, setTimer: () => () => undefined };
-  const queue = new WriteQueue(environment as unknown as ClientEnvironment, async () => undefined);
+  const queue = new WriteQueue(
+    environment as unknown as ClientEnvironment,
+    async () => undefined,
+    new Outage(),
+  );
   const errors: Error[] = [];
   const write = {
     deadline: { deadlineMs: 100 },

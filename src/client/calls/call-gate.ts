@@ -57,7 +57,9 @@ export class CallGate {
     const sinceMs = this.#environment.now();
     const leftMs = deadlineMs - sinceMs;
     if (signal?.aborted === true) return Promise.reject(abortedBy(signal));
-    if (!this.#window.mayWait(this.#load, leftMs)) return this.#rejections.later();
+    const window = this.#window;
+    if (!window.mayWait(this.#load, window.endOf(deadline) - sinceMs))
+      return this.#rejections.later();
     return new Promise((resolve, reject) => {
       const waiter = this.#append();
       const stopWaiting = (): void => {
@@ -66,15 +68,16 @@ export class CallGate {
       };
       const fail = (error: HoldfastError = this.#rejections.error()): void => {
         stopWaiting();
-        this.#window.dropped(--this.#load);
+        window.dropped(--this.#load, deadline);
         reject(error);
       };
       const timeout = new Alarm(isPatient ? sinceMs + PATIENCE * leftMs : deadlineMs, fail);
       const ignoreAbort = onAbort(signal, () => fail(abortedBy(signal!)));
       this.#deadlines.add(timeout);
       waiter.onTurn = () => {
-        const isAfresh = isPatient && !this.#window.isFailing;
-        if (!isAfresh && !this.#window.mayStart(this.#inFlight, sinceMs, deadlineMs)) return fail();
+        const isAfresh = isPatient && !window.isFailing;
+        if (!isAfresh && !window.mayStart(this.#inFlight, sinceMs, window.endOf(deadline)))
+          return fail();
         stopWaiting();
         this.#inFlight++;
         const sentAtMs = this.#environment.now();

@@ -1,4 +1,5 @@
 /** The rule that admits a client's calls; see docs/internals/decisions/overload.md. */
+import { AbortAges } from './abort-ages.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
 
@@ -68,6 +69,7 @@ export class CallWindow {
   #unqueuedMs = 0;
   /** How long the latest responses took. Unlike the rate, this shows the queue of other clients. */
   #flightMs = 0;
+  readonly #aborts = new AbortAges();
   #lastRate = UNKNOWN;
   /** The better of the last two rates, since one pause predicts nothing. */
   #capacityPerMs = Infinity;
@@ -93,8 +95,14 @@ export class CallWindow {
   }
 
   /** Records the end of a call that says nothing about the rate. */
-  dropped(load: number): void {
+  dropped(load: number, deadline?: CallDeadline): void {
     if (load === 0) this.#reset();
+    else if (deadline && this.#period) this.#aborts.note(deadline, this.#environment.now());
+  }
+
+  /** Returns when a call must have ended, by its timeout or, as far as is known, by its signal. */
+  endOf(deadline: CallDeadline): number {
+    return deadline.deadlineMs - this.#aborts.earlyMs(deadline);
   }
 
   /** Records the end of a sent call. `load` counts the calls that remain, in flight or waiting. */
@@ -104,13 +112,16 @@ export class CallWindow {
     if (load === 0) return this.#reset();
     const nowMs = this.#environment.now();
     const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
-    const isTimed = nowMs < deadlineMs && deadlineMs < Infinity;
-    const tookMs = isTimed ? Math.max(0, nowMs - (sentAtMs ?? deadlineMs - timeoutMs)) : 0;
+    // The deadline of an internal call does not show when it began.
+    const beganAtMs = sentAtMs ?? deadlineMs - (deadline.timeoutMs ?? NaN);
+    const isLate = this.#aborts.note(deadline, nowMs) || nowMs >= deadlineMs;
+    const isTimed = !isLate && beganAtMs <= nowMs;
+    const tookMs = isTimed ? nowMs - beganAtMs : 0;
     if (this.#period === undefined) this.#unqueuedMs = this.#flightMs = tookMs;
     if (isTimed) this.#flightMs += FLIGHT_GAIN * (tookMs - this.#flightMs);
     const period = (this.#period ??= newPeriod(nowMs, load));
     period.peak = Math.max(period.peak, load);
-    if (nowMs >= deadlineMs) {
+    if (isLate) {
       // No call takes its place, since the node may still have to apply it.
       this.size = Math.max(min, Math.min(this.size - 1, load));
       period.hasTimeouts = true;
@@ -121,7 +132,8 @@ export class CallWindow {
     if (period.peak < min) return this.#reset();
     const perMs = period.served / (nowMs - period.sinceMs);
     if (this.#isNodeSlow(period, tookMs)) this.#unqueuedMs = tookMs;
-    this.#adjustTo({ perMs, isCapacity: period.peak >= this.size }, timeoutMs);
+    const rate = { perMs, isCapacity: period.peak >= this.size };
+    this.#adjustTo(rate, timeoutMs - this.#aborts.earlyMs(deadline));
     this.#period = newPeriod(nowMs, load);
   }
 
@@ -186,5 +198,6 @@ export class CallWindow {
   #reset(): void {
     this.#adjustTo(UNKNOWN, Infinity);
     this.#period = undefined;
+    this.#aborts.reset();
   }
 }

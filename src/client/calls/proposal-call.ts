@@ -6,6 +6,7 @@ import type { CallOutcome, LinkResult } from '../link/link.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { pause } from '../time/waiting.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
+import type { Outage } from './rejections.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { isEssential } from './essential-writes.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
@@ -56,6 +57,7 @@ export type InDoubtHandler = (prepared: Prepared) => void;
 
 /** The members of `RegistryCalls` that a write uses. */
 interface ProposalHost {
+  readonly outage: Outage;
   readonly environment: ClientEnvironment;
   readonly settings: { readonly requestTimeoutMs: number };
   readonly sessions: ClientSessions;
@@ -180,6 +182,7 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     }
     this.#releaseNumber();
     this.#resolve(value);
+    this.#calls.outage.end();
     this.#queue.leave(this.#place, true);
   }
 
@@ -273,6 +276,7 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     if (isInDoubt && onInDoubt !== undefined) onInDoubt(this.#prepared!);
     else this.#releaseNumber();
     this.#reject(error);
+    this.#calls.outage.note(error);
     // Keep only the number: the queue may keep it for long, and the command may be large.
     const abandoned =
       isInDoubt && ordered !== undefined

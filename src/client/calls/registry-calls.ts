@@ -37,7 +37,7 @@ import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions, FirstOutcome } from './acting-session.ts';
-import { overloadError } from './rejections.ts';
+import { Outage } from './rejections.ts';
 import { type Applied, resultOf, type QueryResult, unexpectedResult } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
@@ -76,7 +76,9 @@ export class RegistryCalls {
   /** The revision in the last response of the current cluster. */
   #lastRevision = 0;
   readonly #writes: WriteQueue;
-  readonly #reads: CallGate;
+  /** Each kind of read has its own window, so that slow ones delay no others. */
+  readonly #reads = new Map<RegistryQuery['type'] | 'local', CallGate>();
+  readonly outage: Outage = new Outage();
   /** The results that `send` has received. */
   readonly #resent = new WeakMap<Prepared, Applied>();
 
@@ -91,9 +93,6 @@ export class RegistryCalls {
     this.functions = new RunningFunctions(environment);
     this.settings = settings;
     this.#writes = this.#newQueue();
-    this.#reads = new CallGate(environment, REQUEST_WINDOW, () =>
-      overloadError('overloaded', 'read'),
-    );
     link.onRestore?.(() => {
       this.#lastRevision = 0;
       this.#writes.forgetAbandoned();
@@ -239,7 +238,17 @@ export class RegistryCalls {
     return new WriteQueue(
       this.environment,
       (one) => one.session.unopened?.cancel() ?? this.sendTombstone(one),
+      this.outage,
     );
+  }
+
+  #gateOf(kind: RegistryQuery['type'] | 'local'): CallGate {
+    let gate = this.#reads.get(kind);
+    if (gate === undefined) {
+      const error = () => this.outage.rejection('overloaded', 'read');
+      this.#reads.set(kind, (gate = new CallGate(this.environment, REQUEST_WINDOW, error)));
+    }
+    return gate;
   }
 
   /** Encodes an attempt of a command, which the registry executes only after the write `after`. */
@@ -399,9 +408,11 @@ export class RegistryCalls {
     const responded = new Promise<T>((resolve, reject) => {
       const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
       const { signal } = deadline;
+      const gate = this.#gateOf(consistency === 'local' ? consistency : query.type);
       const outcome: CallOutcome = {
         onResponse: ({ response }) => {
-          this.#reads.leave(deadline);
+          if (consistency !== 'local') this.outage.end();
+          gate.leave(deadline);
           try {
             if (response.type !== 'ok') throw unexpectedResult(response.type);
             resolve(read(this.read(response.payload)));
@@ -410,7 +421,8 @@ export class RegistryCalls {
           }
         },
         failed: (error) => {
-          this.#reads.leave(deadline);
+          this.outage.note(error);
+          gate.leave(deadline);
           reject(error);
         },
       };
@@ -419,8 +431,8 @@ export class RegistryCalls {
         const timeoutMs = this.#leftMs(deadline);
         this.link.begin({ request, repeatable: true, minRevision, timeoutMs, signal }, outcome);
       };
-      if (this.#reads.tryEnter()) send(deadline);
-      else this.#reads.wait(deadline).then(send, reject);
+      if (gate.tryEnter()) send(deadline);
+      else gate.wait(deadline).then(send, reject);
     });
     return withCaller(responded);
   }

@@ -14,6 +14,29 @@ export function overloadError(code: ErrorCode, what: string): HoldfastError {
   return new HoldfastError(code, text);
 }
 
+const OUTAGES: ReadonlySet<ErrorCode> = new Set(['no-quorum', 'no-leader', 'connection-lost']);
+
+/** In an outage the windows fill too. Their rejections then have the code of the sent calls. */
+export class Outage {
+  #code: ErrorCode | undefined = undefined;
+
+  /** Call it when a call that needs a leader has succeeded. */
+  end(): void {
+    this.#code = undefined;
+  }
+
+  note(error: unknown): void {
+    if (error instanceof HoldfastError && OUTAGES.has(error.code)) this.#code = error.code;
+  }
+
+  /** Like `overloadError`, except in an outage. */
+  rejection(code: ErrorCode, what: string): HoldfastError {
+    if (this.#code === undefined) return overloadError(code, what);
+    const text = `the ${what} was not sent, since the cluster is unavailable or overloaded`;
+    return new HoldfastError(this.#code, `${text}. It is safe to retry. See \`holdfast status\``);
+  }
+}
+
 export class Rejections {
   readonly #environment: ClientEnvironment;
   readonly #create: () => HoldfastError;

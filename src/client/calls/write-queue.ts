@@ -8,7 +8,7 @@ import { Alarm, Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError } from '../time/waiting.ts';
 import type { ActingSession } from './acting-session.ts';
-import { overloadError, Rejections } from './rejections.ts';
+import { Rejections, type Outage } from './rejections.ts';
 
 /** Identifies a numbered write. */
 export interface Numbered {
@@ -100,12 +100,12 @@ export class WriteQueue {
   readonly #decided = new WeakSet<Numbered>();
   #isCancelling = false;
 
-  constructor(environment: ClientEnvironment, sendTombstone: SendTombstone) {
+  constructor(environment: ClientEnvironment, sendTombstone: SendTombstone, outage: Outage) {
     this.#environment = environment;
     this.#sendTombstone = sendTombstone;
     this.#deadlines = new Deadlines(environment);
     this.#window = new CallWindow(environment, REQUEST_WINDOW);
-    this.#rejections = new Rejections(environment, () => overloadError('timeout', 'write'));
+    this.#rejections = new Rejections(environment, () => outage.rejection('timeout', 'write'));
   }
 
   /** Whether a new write would wait behind a backlog that has lasted. */
@@ -125,8 +125,9 @@ export class WriteQueue {
   }
 
   /** Rejects a new write if it could not finish in its time. */
-  rejection({ deadlineMs }: CallDeadline): Promise<never> | undefined {
-    const mayWait = this.#window.mayWait(this.#length, deadlineMs - this.#environment.now());
+  rejection(deadline: CallDeadline): Promise<never> | undefined {
+    const leftMs = this.#window.endOf(deadline) - this.#environment.now();
+    const mayWait = this.#window.mayWait(this.#length, leftMs);
     return mayWait ? undefined : this.#rejections.later();
   }
 
@@ -212,7 +213,7 @@ export class WriteQueue {
     this.#length--;
     if (place.state === 'sent')
       this.#window.ended(this.#length, place.write!.deadline, place.sentAtMs);
-    else this.#window.dropped(this.#length);
+    else this.#window.dropped(this.#length, place.write?.deadline);
     if (hasSucceeded) this.#successes++;
     place.state = 'left';
     previous.next = next;
@@ -279,10 +280,10 @@ export class WriteQueue {
     if (write.ordered !== undefined && place.round === this.#round) this.#predecessor = place;
   }
 
-  #isLate({ waitsSinceMs, write }: Place, { deadlineMs }: CallDeadline): boolean {
+  #isLate({ waitsSinceMs, write }: Place, deadline: CallDeadline): boolean {
     if (waitsSinceMs === undefined || write!.isEssential)
-      return this.#environment.now() >= deadlineMs;
-    return !this.#window.mayStart(this.#inFlight, waitsSinceMs, deadlineMs);
+      return this.#environment.now() >= deadline.deadlineMs;
+    return !this.#window.mayStart(this.#inFlight, waitsSinceMs, this.#window.endOf(deadline));
   }
 
   #timeOut(place: Place): void {

@@ -2,7 +2,6 @@ import { HoldfastError, NEWEST_LEVEL, utf8ToByteString } from '../../base/index.
 import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 import { CallGate } from '../calls/call-gate.ts';
 import { SESSION_WINDOW } from '../calls/call-window.ts';
-import { overloadError } from '../calls/rejections.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
@@ -60,7 +59,7 @@ export class LockCalls {
     this.#work = this.#locks.cleanup.work;
     this.#warnings = new Warnings(this.#locks);
     this.#openings = new CallGate(calls.environment, SESSION_WINDOW, () =>
-      overloadError('timeout', 'request for the lock'),
+      calls.outage.rejection('timeout', 'request for the lock'),
     );
     this.fences = new Fences(this.#locks);
   }

@@ -8,7 +8,6 @@ import {
 } from '../../registry/schema/index.ts';
 import { CallGate } from '../calls/call-gate.ts';
 import { SESSION_WINDOW } from '../calls/call-window.ts';
-import { overloadError } from '../calls/rejections.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
 import { sessionIdOf } from '../values/arguments.ts';
@@ -67,7 +66,7 @@ export class SessionChoice implements ClientSessions {
     this.#clock = new SessionClock(environment);
     this.#renewals = new Renewals(calls, () => this.#clock.leases());
     this.#openings = new CallGate(environment, SESSION_WINDOW, () =>
-      overloadError('timeout', 'call'),
+      calls.outage.rejection('timeout', 'call'),
     );
     link.onArrival(this.#clock.check);
     link.onRestore?.(() => {

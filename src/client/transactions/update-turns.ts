@@ -15,6 +15,8 @@ const WAIT_SHARE = 1 / 2;
 /** After a wait in vain, a key's updates take no turns for this many times that wait. */
 const PAUSE_FACTOR = 2;
 const MAX_KEYS = 1_024;
+/** Further updates go on without a turn, which would cost more than it saves in such a burst. */
+const MAX_REQUESTS = 32;
 /** Leaves space for the suffix, within the smallest default of `maxKeyBytes`. */
 const MAX_NAME_BYTES = 1_000;
 
@@ -41,6 +43,7 @@ export class UpdateTurns {
   readonly #held = new Map<ByteString, Turn>();
   readonly #pausedUntilMs = new Map<ByteString, number>();
   #isPermitted = true;
+  #requests = 0;
 
   constructor(environment: ClientEnvironment, takeLock: TakeLock) {
     this.#environment = environment;
@@ -68,13 +71,14 @@ export class UpdateTurns {
   /** Continues the present turn, if there is one. Returns whether `take` must be called. */
   begin(key: ByteString): boolean {
     this.#held.get(key)?.cancelEnd?.();
-    return this.#contended.delete(key);
+    return this.#contended.delete(key) && this.#requests < MAX_REQUESTS;
   }
 
   /** Waits for a turn, and never rejects. `isWanted` says whether the update still runs. */
   async take(key: ByteString, leftMs: number, isWanted: () => boolean): Promise<void> {
     const sinceMs = this.#environment.now();
     const waitMs = Math.max(1, Math.floor(WAIT_SHARE * leftMs));
+    this.#requests++;
     try {
       const lock = await this.#takeLock(lockOf(key), waitMs);
       if (!isWanted()) return void lock.dispose();
@@ -88,6 +92,8 @@ export class UpdateTurns {
       const remedy = 'grant this user the permission `lock` on a prefix of that key';
       if (this.#isPermitted) this.#environment.warn?.(`${text}: ${remedy}`);
       this.disable();
+    } finally {
+      this.#requests--;
     }
   }
 

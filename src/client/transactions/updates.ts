@@ -27,6 +27,10 @@ const BACKOFF: Backoff = { firstMs: 2, maxMs: 125 };
 const LEVEL_RETRY_MS = 60_000;
 /** The share of its time that a read must leave for the swap. */
 const SWAP_SHARE = 0.3;
+/** With so much time left, one slow read is no reason to give up: it may have met a pause. */
+const SWAP_MS = 500;
+/** A turn costs several swaps, and a brief conflict is over after this many. */
+const SWAPS_BEFORE_TURN = 3;
 const ONE_AT_A_TIME = { min: 1, max: 1, isErratic: true };
 /** A swap does not send a longer value back, since both values must fit into one command. */
 const MAX_COMPARED_BYTES = 64 * KIB;
@@ -56,6 +60,8 @@ export class Updates {
   readonly #turns: UpdateTurns;
   readonly #closed = sharedController();
   #lacksLevelUntilMs = -Infinity;
+  /** When the first of the latest slow reads in a row has ended. */
+  #slowAtMs = Infinity;
 
   constructor(calls: RegistryCalls, commit: Commit, takeLock: TakeLock) {
     this.#turns = new UpdateTurns(calls.environment, takeLock);
@@ -129,7 +135,7 @@ export class Updates {
       const before = await this.#read(update);
       const result = await this.#attempt(update, before);
       if (result !== 'conflict') return result;
-      this.#turns.noteContention(name);
+      if (failures + 1 >= SWAPS_BEFORE_TURN) this.#turns.noteContention(name);
       if (failures === 0) continue;
       const delayMs = jitteredBackoffMs(BACKOFF, failures - 1, environment.random());
       await pause(delayMs, environment, end.signal);
@@ -141,8 +147,11 @@ export class Updates {
     const { environment } = this.#calls;
     const sinceMs = environment.now();
     const record = await getKey(this.#calls, update.key, this.#callOptions(update));
-    const leftShare = (update.deadlineMs - environment.now()) / (update.deadlineMs - sinceMs);
-    if (leftShare < SWAP_SHARE)
+    const leftMs = update.deadlineMs - environment.now();
+    const isSlow = leftMs < SWAP_SHARE * (update.deadlineMs - sinceMs);
+    const wasSlowBefore = sinceMs >= this.#slowAtMs;
+    this.#slowAtMs = isSlow ? Math.min(this.#slowAtMs, environment.now()) : Infinity;
+    if (isSlow && (wasSlowBefore || leftMs < SWAP_MS))
       throw timedOut(update.name, update.waitsFor === 'queue' ? 'read' : 'backoff');
     return record;
   }
