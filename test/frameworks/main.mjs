@@ -18,6 +18,8 @@ import { killCommands, Project } from './project.mjs';
 
 const NODE = '24.24.0';
 const INSTALL = 'npm install --prefer-offline --ignore-scripts --no-audit --no-fund';
+/** The test takes about 1 s. Beside other suites, it can exceed the default of 5 s. */
+const JEST_TIMEOUT = '--testTimeout=60000';
 const THREE_RUNS = /(?:report v\d ends[^]*){3}/;
 const COUNT_ROUTE = `import { node } from '@/lib/holdfast';
 export async function POST() {
@@ -219,7 +221,8 @@ function testStandalone(project) {
 
 function testNest(project) {
   test('Jest passes, and exits by itself', async () => {
-    const jest = await project.run('node --experimental-vm-modules node_modules/jest/bin/jest.js');
+    const script = 'node_modules/jest/bin/jest.js';
+    const jest = await project.run(`node --experimental-vm-modules ${script} ${JEST_TIMEOUT}`);
     assert.match(jest.output, /Tests: +1 passed/);
     assert.doesNotMatch(jest.output, /did not exit|holdfast:/);
     assert.ok(!existsSync(join(project.directory, '.holdfast')));
@@ -229,7 +232,7 @@ function testNest(project) {
     await project.run(`${INSTALL} --legacy-peer-deps ${NEST_11.join(' ')}`);
     const { text } = project.blocks.find(({ language }) => language === 'json');
     project.edit('package.json', /"jest": ?\{/, `$&${text.trim().slice(1, -1)},`);
-    const jest = await project.run('jest --no-cache');
+    const jest = await project.run(`jest --no-cache ${JEST_TIMEOUT}`);
     assert.match(jest.output, /Tests: +1 passed/);
   });
 }
