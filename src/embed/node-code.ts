@@ -1,4 +1,5 @@
 /** The code that runs a node or reads its state: half of the library. See `nodeCode`. */
+export { JobsMachine } from '../jobs/index.ts';
 export { emptyRegistry, readStoredRegistry } from '../server/index.ts';
 export { DirectNode } from '../server/lifecycle/direct-node.ts';
 export { loadKind } from '../stores/built-in.ts';

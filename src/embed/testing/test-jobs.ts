@@ -5,8 +5,9 @@ import type { Duration, Jobs } from '../../client/index.ts';
 import { decodeResult, encodeRequest, type JobsHost } from '../../client/jobs/host.ts';
 import { ClientJobs } from '../../client/jobs/jobs.ts';
 import { durationOrZero } from '../../client/jobs/options.ts';
-import { JobsMachine, type JobClaims, type SyncJobsCommand } from '../../jobs/index.ts';
+import type { JobClaims, JobsMachine, SyncJobsCommand } from '../../jobs/index.ts';
 import { machineClock, setImmediate, setTimeout } from '../../system/index.ts';
+import { nodeCode } from '../node-loader.ts';
 import { TestClock, type TestJobsOptions } from './test-clock.ts';
 
 /** Jobs for a unit test. Nothing runs but in `advance`. */
@@ -52,6 +53,7 @@ class FakeJobs extends ClientJobs implements TestJobs {
     const host = this.#host;
     const end = host.date + durationOrZero(by, 'the time to advance');
     host.resume();
+    await host.loaded;
     for (let timer; await this.#settle(), (timer = host.nextTimer(end));) timer.callback();
     host.date = Math.max(host.date, end);
     host.hold();
@@ -88,7 +90,9 @@ class FakeHost extends TestClock implements JobsHost {
   proposals = 0;
   readonly label = 'test';
   readonly requestTimeoutMs = 1_000;
-  readonly #rules = new JobsMachine();
+  /** Resolves once the rules of jobs exist, which are loaded with the code of a node. */
+  readonly loaded = nodeCode.load().then((code) => void (this.#rules = new code.JobsMachine()));
+  #rules!: JobsMachine;
   readonly #events = new EventEmitter();
   /** The worker's commands wait for this, so that no handler runs outside of `advance`. */
   #resumed!: Promise<void>;
@@ -120,11 +124,13 @@ class FakeHost extends TestClock implements JobsHost {
     propose: async ({ body }, options) => {
       if (options?.session !== undefined) return { payload: await this.#sync(body), revision: 0 };
       this.proposals += 1;
+      await this.loaded;
       await nextIteration();
       this.proposals -= 1;
       return { payload: this.#apply(body), revision: 0 };
     },
     query: async (body) => {
+      await this.loaded;
       await nextIteration();
       return { payload: this.#rules.query(body, NEWEST_LEVEL, () => undefined), revision: 0 };
     },
@@ -137,6 +143,7 @@ class FakeHost extends TestClock implements JobsHost {
   };
 
   async #sync(body: Uint8Array): Promise<Uint8Array> {
+    await this.loaded;
     // A declaration takes effect at once, without claims.
     const command = decodeResult(body) as SyncJobsCommand;
     const wants = command.wants.map((want) => ({ ...want, count: 0 }));
