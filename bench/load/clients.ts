@@ -81,6 +81,7 @@ function stayingAt(endpoint: string): RegistryClient {
   const settings = {
     name: '',
     requestTimeoutMs: TIMEOUT_MS,
+    maxRequestTimeoutMs: TIMEOUT_MS,
     defaultTtlMs: 0,
     sessionTtlMs: 15_000,
     exactlyOnce: true,

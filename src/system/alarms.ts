@@ -32,6 +32,8 @@ export class Alarms {
    * late.
    */
   #stall = { endMs: -Infinity, lengthMs: 0 };
+  /** The last two gaps between polls. */
+  #gapsMs: readonly [number, number] = [0, 0];
 
   constructor(clock: Pick<MachineClock, 'now' | 'jumpedAtMs'>) {
     this.#clock = clock;
@@ -87,6 +89,15 @@ export class Alarms {
     return this.#stall.endMs > sinceMs ? this.#stall.lengthMs : 0;
   };
 
+  /**
+   * Returns how long the iterations of a busy event loop take, and otherwise 0. That is the shorter
+   * of the last two, since one pause predicts nothing. It is measured like `stallSince`.
+   */
+  readonly iterationMs = (): number => {
+    const gapMs = Math.min(this.#gapsMs[0], this.#gapsMs[1]);
+    return gapMs > 2 * POLL_INTERVAL_MS ? gapMs : 0;
+  };
+
   #noteStall(nowMs: number): void {
     const lengthMs = nowMs - this.#polledAtMs - POLL_INTERVAL_MS;
     if (lengthMs > POLL_INTERVAL_MS) this.#stall = { endMs: nowMs, lengthMs };
@@ -105,7 +116,9 @@ export class Alarms {
     const lastMs = this.#polledAtMs;
     this.#noteStall(nowMs);
     this.#polledAtMs = nowMs;
+    this.#gapsMs = [this.#gapsMs[1], nowMs - lastMs];
     if (this.#pending.size === 0 && this.#listeners.size === 0) {
+      this.#gapsMs = [0, 0];
       clearInterval(this.#pollTimer);
       this.#pollTimer = undefined;
     }

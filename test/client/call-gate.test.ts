@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CallGate } from '../../src/client/calls/call-gate.ts';
-import { REQUEST_WINDOW } from '../../src/client/calls/call-window.ts';
+import { CallWindow, REQUEST_WINDOW } from '../../src/client/calls/call-window.ts';
 import { overloadError } from '../../src/client/calls/rejections.ts';
 import type { CallDeadline } from '../../src/client/time/call-deadline.ts';
 import { VirtualTime } from './support/virtual-time.ts';
@@ -84,6 +84,22 @@ test('[LOAD-2] one pause of the cluster causes no rejection', async () => {
   await run(2_500, 3, 0);
   await run(3_000, 3, 8);
   assert.equal(tally.served.length, tally.calls);
+});
+
+test('[LOAD-3] in an overload, a window can be shortened to the calls of 100 ms', async () => {
+  const time = new VirtualTime();
+  const window = new CallWindow(time, REQUEST_WINDOW);
+  const sizeAfter = async (forMs: number, isShort: boolean) => {
+    for (let ms = 0; ms < forMs; ms++) {
+      await time.advance(1);
+      if (isShort) window.shorten();
+      window.ended(5_000, { deadlineMs: time.now() + 5_000, signal: undefined }, time.now());
+    }
+    return window.size;
+  };
+  assert.equal(await sizeAfter(7_000, false), 750);
+  assert.equal(await sizeAfter(1_000, true), 100);
+  assert.equal(await sizeAfter(2_000, false), 750);
 });
 
 test('[LOAD-1] the window follows a short timeout', async () => {

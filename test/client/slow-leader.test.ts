@@ -88,3 +88,28 @@ test('[BUSY-6] timeouts do not make a busy process leave its leader', async () =
   for (let i = 0; i < 3; i++) await run(assert.rejects(registry.get('key', { timeout: '1s' })));
   assert.ok(channels.length === 1 && cluster.node('a:1').channels.has(channels[0]!));
 });
+
+for (const [what, iterationMs, client, call, expectedMs] of [
+  ['an idle process has the default timeout', 0, {}, {}, 5_000],
+  ['the default timeout covers the iterations of a busy process', 300, {}, {}, 14_400],
+  ['the default timeout has a limit', 2_000, {}, {}, 30_000],
+  ['a requestTimeout of the program never grows', 600, { requestTimeout: '5s' }, {}, 5_000],
+  ['the timeout of a call never grows', 600, {}, { timeout: '5s' }, 5_000],
+] as const) {
+  test(`[BUSY-13] ${what}`, async () => {
+    const { time, cluster, registry, run } = raisedHarness(client);
+    await run(registry.put('key', ''));
+    // The load begins after the calls.
+    time.setTimer(100, () => Object.assign(time, { iterationMs: () => iterationMs }));
+    cluster.fateOf = () => ({ type: 'lost' });
+    const sinceMs = time.now();
+    const calls = [
+      registry.get('key', call),
+      registry.put('key', '', call),
+      registry.update('key', () => '', call),
+    ];
+    const ends = calls.map((one) => assert.rejects(one).then(() => time.now() - sinceMs));
+    for (const tookMs of await run(Promise.all(ends)))
+      assert.ok(tookMs > 0.9 * expectedMs && tookMs < 1.01 * expectedMs, `${tookMs}`);
+  });
+}

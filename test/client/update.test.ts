@@ -133,6 +133,43 @@ test('[API-1004] a slow client gets its turns beside quick ones, and no lock rem
   assert.deepEqual(await run(registry.lockQueue('n (update)')), []);
 });
 
+test('[API-1004] a burst of conflicts on many keys takes few turns', async () => {
+  const { another, cluster, run } = raisedHarness();
+  const burst = (client = another()) =>
+    Array.from({ length: 100 }, (_, i) => client.update(`n/${i}`, addOne));
+  const records = await run(Promise.all(Array.from({ length: 5 }, () => burst()).flat()));
+  assert.equal(records.filter((record) => record?.text() === '5').length, 100);
+  assert.ok(cluster.count('lock') < 30, `${cluster.count('lock')}`);
+});
+
+test('[LOAD-2] a burst of updates of one key may outlast the default timeout', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  cluster.latencyMs = () => 20;
+  const records = await run(
+    Promise.all(Array.from({ length: 150 }, () => registry.update('n', addOne))),
+  );
+  assert.equal(records.at(-1)?.text(), '150');
+  assert.ok(time.now() > 8_000, `${time.now()}`);
+});
+
+test('[LOAD-1] in an outage, a burst of updates ends at its timeout', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  cluster.fateOf = () => ({ type: 'lost' });
+  const sinceMs = time.now();
+  await run(Promise.all(Array.from({ length: 9 }, () => failure(registry.update('n', addOne)))));
+  assert.ok(time.now() - sinceMs < 5_100, `${time.now()}`);
+});
+
+test('[LOAD-1] a lasting flood of updates leaves a short backlog', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  cluster.latencyMs = () => 20;
+  const updates: Promise<unknown>[] = [];
+  for (; time.now() < 20_000; await time.advance(20))
+    updates.push(registry.update('n', addOne).catch(({ outcome }) => outcome));
+  assert.ok(!(await run(Promise.all(updates))).includes('unknown'));
+  assert.ok(time.now() < 22_000, `${time.now()}`);
+});
+
 test('[API-1004] without contention an update takes no lock', async () => {
   const { registry, cluster, run } = raisedHarness();
   for (let i = 0; i < 3; i++) await run(registry.update('n', addOne));

@@ -143,6 +143,25 @@ test('[SESS-101] listeners learn that the machine may have stood still', async (
   clearTimeout(keepAlive);
 });
 
+test('[BUSY-13] two long iterations in a row make a process busy, unlike one pause', async () => {
+  const clock = { nowMs: 0, now: () => clock.nowMs, jumpedAtMs: -Infinity };
+  const alarms = new Alarms(clock);
+  const ignore = alarms.onWake(() => undefined);
+  const gaps = [100, 900, 100, 600, 700, 100];
+  const seen: number[] = [];
+  // Each poll reads the clock once.
+  await new Promise<void>((resolve) => {
+    const keepAlive = setTimeout(resolve, 60_000);
+    clock.now = () => {
+      seen.push(alarms.iterationMs());
+      if (seen.length > gaps.length) resolve(clearTimeout(keepAlive));
+      return (clock.nowMs += gaps[seen.length - 1] ?? 0);
+    };
+  });
+  ignore();
+  assert.deepEqual(seen, [0, 0, 0, 0, 0, 600, 0]);
+});
+
 test('[SESS-102] another process counts what has passed, and no leap of one clock', () => {
   const since = { monotonicMs: 5_000, wallMs: 1_700_000_000_000, uptimeMs: 90_000 };
   const after = (monotonicMs: number, wallMs: number, uptimeMs: number): number =>

@@ -20,7 +20,7 @@ const AMBIENT = new RegExp(
     // The lookahead leaves out the declaration of an environment's member with such a name.
     String.raw`(?<![.\w])random(Bytes|Int|Fill\w*)\b(?!\??(\(\w+:|:))`,
     String.raw`(?<![.\w])set(Timeout|Interval|Immediate)\b`,
-    String.raw`(?<![.\w])alarms(?=\.(set|onWake|stallSince)\b)`,
+    String.raw`(?<![.\w])alarms(?=\.(set|onWake|stallSince|iterationMs)\b)`,
     String.raw`(?<![.\w])(dateNow|machineClock|readClocks|system(Timers|\w*Environment))\b`,
   ].join('|'),
   'g',
@@ -48,7 +48,8 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'it is the default for an environment that a simulation passes': {
     'src/client/time/environment.ts':
-      'dateNow randomBytes systemClientEnvironment machineClock Math.random alarms alarms alarms',
+      'dateNow randomBytes systemClientEnvironment machineClock Math.random ' +
+      'alarms alarms alarms alarms',
     'src/machine/effects/handling.ts': 'systemTimers',
     'src/machine/effects/reports.ts': 'systemTimers',
     'src/server/auth/logins.ts': 'dateNow',

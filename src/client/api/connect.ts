@@ -12,7 +12,8 @@ export interface RegistryOptions {
   readonly name?: string;
   /**
    * The default `timeout` of calls, and the maximum time for `connect` to reach a node; 5 s by
-   * default. Time spent waiting for a lock does not count: see `wait`.
+   * default. Time spent waiting for a lock does not count: see `wait`. Without this option, a call
+   * gets up to 30 s while every iteration of the process's event loop takes more than 0.2 s.
    */
   readonly requestTimeout?: Duration;
   /** TTL of keys put without `ttl` and without `persist: true`. By default they never expire. */

@@ -76,8 +76,9 @@ export class CallGate {
       this.#deadlines.add(timeout);
       waiter.onTurn = () => {
         const isAfresh = isPatient && !window.isFailing;
-        if (!isAfresh && !window.mayStart(this.#inFlight, sinceMs, window.endOf(deadline)))
-          return fail();
+        // Also a patient call that is late makes the window shed new ones.
+        const mayStart = window.mayStart(this.#inFlight, sinceMs, window.endOf(deadline));
+        if (!isAfresh && !mayStart) return fail();
         stopWaiting();
         this.#inFlight++;
         const sentAtMs = this.#environment.now();

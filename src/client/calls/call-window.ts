@@ -1,7 +1,7 @@
 /** The rule that admits a client's calls; see docs/internals/decisions/overload.md. */
 import { AbortAges } from './abort-ages.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { recentStallMs, type ClientEnvironment } from '../time/environment.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
 
 /** The bounds of the number of calls in flight. A window begins with the upper one. */
 export interface WindowSizes {
@@ -20,11 +20,13 @@ export const SESSION_WINDOW: WindowSizes = { min: 32, max: 512 };
  * response without a queue. A smaller window would not shorten that time, but lower the rate.
  */
 const QUEUE_SHARE = 0.15;
+/** The share while a worker waits for responses: it then runs 0.8 of its jobs instead of 0.3. */
+const SHORT_QUEUE_SHARE = 0.02;
 const MAX_IN_FLIGHT_SHARE = 0.65;
 /** A longer timeout gets no larger window, since that would delay the calls of others. */
 const USUAL_TIMEOUT_MS = 5_000;
 /** How many iterations of a busy process's event loop a response takes. */
-const RESPONSE_STALLS = 6;
+const RESPONSE_ITERATIONS = 6;
 /** A rate is measured over at least this time, and this many calls. */
 const PERIOD_MS = 500;
 const PERIOD_CALLS = 16;
@@ -51,10 +53,11 @@ interface Period {
   served: number;
   peak: number;
   hasTimeouts: boolean;
+  queueShare: number;
 }
 
 function newPeriod(sinceMs: number, calls: number): Period {
-  return { sinceMs, calls, served: 0, peak: 0, hasTimeouts: false };
+  return { sinceMs, calls, served: 0, peak: 0, hasTimeouts: false, queueShare: QUEUE_SHARE };
 }
 
 const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
@@ -98,6 +101,11 @@ export class CallWindow {
   dropped(load: number, deadline?: CallDeadline): void {
     if (load === 0) this.#reset();
     else if (deadline && this.#period) this.#aborts.note(deadline, this.#environment.now());
+  }
+
+  /** In an overload, makes the next window small, so that the node responds sooner. */
+  shorten(): void {
+    if (this.#period && this.isSaturated) this.#period.queueShare = SHORT_QUEUE_SHARE;
   }
 
   /** Returns when a call must have ended, by its timeout or, as far as is known, by its signal. */
@@ -186,8 +194,9 @@ export class CallWindow {
     const { min, max } = this.#sizes;
     const perMs = Math.max(rate.perMs, this.#lastRate.perMs);
     const limitMs = Math.min(timeoutMs, USUAL_TIMEOUT_MS);
-    const busyMs = RESPONSE_STALLS * recentStallMs(this.#environment);
-    const wantedMs = Math.max(this.#unqueuedMs, busyMs) + QUEUE_SHARE * limitMs;
+    const busyMs = RESPONSE_ITERATIONS * (this.#environment.iterationMs?.() ?? 0);
+    const queueShare = this.#period?.queueShare ?? QUEUE_SHARE;
+    const wantedMs = Math.max(this.#unqueuedMs, busyMs) + queueShare * limitMs;
     const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * limitMs);
     this.size = Math.max(min, Math.min(max, Math.floor(rate.perMs * inFlightMs)));
     this.#capacityPerMs = rate.isCapacity && this.#lastRate.isCapacity ? perMs : Infinity;

@@ -131,8 +131,8 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
 
   renew(): boolean {
     const { environment, settings } = this.#calls;
-    const { timeoutMs = settings.requestTimeoutMs } = this.deadline;
-    if (timeoutMs !== settings.requestTimeoutMs) return false;
+    const { timeoutMs = settings.requestTimeoutMs, maxTimeoutMs } = this.deadline;
+    if (timeoutMs !== settings.requestTimeoutMs && maxTimeoutMs === undefined) return false;
     this.#proposal.deadline = { ...this.deadline, deadlineMs: environment.now() + timeoutMs };
     return true;
   }

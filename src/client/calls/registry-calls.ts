@@ -39,7 +39,7 @@ import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions, FirstOutcome } from './acting-session.ts';
 import { Outage } from './rejections.ts';
 import { type Applied, resultOf, type QueryResult, unexpectedResult } from './results.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
 import { RunningFunctions } from './running-functions.ts';
@@ -107,8 +107,7 @@ export class RegistryCalls {
 
   /** Checks the names of a call's options, and returns the call's deadline. */
   deadline(options: CallOptions | undefined, kind?: KindOfCall): CallDeadline {
-    const timeoutMs = callTimeoutMs(options, kind) ?? this.settings.requestTimeoutMs;
-    return { deadlineMs: this.environment.now() + timeoutMs, timeoutMs, signal: options?.signal };
+    return deadlineIn(this, callTimeoutMs(options, kind), options?.signal);
   }
 
   /**
@@ -210,6 +209,7 @@ export class RegistryCalls {
   ): Promise<T> {
     // The opening of a session takes no turn, because earlier writes may wait for that session.
     let queue = command.type === 'openSession' ? this.#newQueue() : this.#writes;
+    if (WORKER_SESSIONS.has(session)) queue.shorten();
     if (queue.isOverloaded) {
       const rejection = isEssential(command, session) ? undefined : queue.rejection(deadline);
       if (rejection !== undefined) return rejection;
@@ -335,6 +335,7 @@ export class RegistryCalls {
       isOrdered,
       isEssential: isEssential(prepared.command, prepared.session),
       timeoutMs: this.#leftMs(deadline),
+      deadline,
       signal: deadline.signal,
     };
   }
@@ -429,7 +430,8 @@ export class RegistryCalls {
       const send = (admitted: CallDeadline): void => {
         deadline = admitted;
         const timeoutMs = this.#leftMs(deadline);
-        this.link.begin({ request, repeatable: true, minRevision, timeoutMs, signal }, outcome);
+        const call = { request, repeatable: true, minRevision, timeoutMs, deadline, signal };
+        this.link.begin(call, outcome);
       };
       if (gate.tryEnter()) send(deadline);
       else gate.wait(deadline).then(send, reject);

@@ -3,7 +3,7 @@ import { HoldfastError } from '../../base/index.ts';
 import { onAbort } from '../../system/index.ts';
 import { CallWindow, REQUEST_WINDOW } from './call-window.ts';
 import { copyOf } from '../link/errors.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { extend, type CallDeadline } from '../time/call-deadline.ts';
 import { Alarm, Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError } from '../time/waiting.ts';
@@ -122,6 +122,11 @@ export class WriteQueue {
   /** The part of `backlogMs` before that write is sent. */
   get waitMs(): number {
     return this.#window.neededMs(Math.max(0, this.#length - this.#window.size) - 1);
+  }
+
+  /** See `CallWindow.shorten`. */
+  shorten(): void {
+    this.#window.shorten();
   }
 
   /** Rejects a new write if it could not finish in its time. */
@@ -282,7 +287,7 @@ export class WriteQueue {
 
   #isLate({ waitsSinceMs, write }: Place, deadline: CallDeadline): boolean {
     if (waitsSinceMs === undefined || write!.isEssential)
-      return this.#environment.now() >= deadline.deadlineMs;
+      return !extend(deadline, this.#environment);
     return !this.#window.mayStart(this.#inFlight, waitsSinceMs, this.#window.endOf(deadline));
   }
 
@@ -345,8 +350,11 @@ export class WriteQueue {
     const successes = this.#successes;
     const timeout = new Alarm(deadlineMs, () => {
       // A release keeps its place for as long as the writes before it are being served.
-      const stays = isBehindWindow && write.isEssential && this.#successes > successes;
-      if (!stays || !write.renew()) return this.#timeOut(place);
+      const stays = write.isEssential && this.#successes > successes;
+      const goesOn = isBehindWindow
+        ? stays && write.renew()
+        : extend(write.deadline, this.#environment);
+      if (!goesOn) return this.#timeOut(place);
       place.stopWaiting!();
       this.#limitWait(place);
     });

@@ -40,7 +40,7 @@ export function getKey(
   }
 }
 
-function getLatest(
+export function getLatest(
   calls: RegistryCalls,
   key: ByteString,
   consistency: Consistency,

@@ -1,5 +1,6 @@
 /** The interface between the registry client and the connections to a cluster. */
 import { bugError, unreachable, type Consistency, type HoldfastError } from '../../base/index.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import type { StopSignal } from '../time/waiting.ts';
 import type {
   Channel,
@@ -44,6 +45,8 @@ export interface LinkCall {
   /** Lets the follower in this process serve a query, if its result has at least this revision. */
   readonly minRevision?: number | undefined;
   readonly timeoutMs: number;
+  /** The deadline that `timeoutMs` comes from, if it may grow. */
+  readonly deadline?: CallDeadline | undefined;
   readonly signal?: StopSignal | undefined;
 }
 

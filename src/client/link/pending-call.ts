@@ -22,6 +22,8 @@ export interface CallHost {
   rejected(connection: Connection, error: HoldfastError): void;
   /** Called when the connection's node has not responded to the call for `forMs`. */
   onNoResponse(connection: Connection, forMs: number): void;
+  /** Gives a call that is due more time, if it may have that. Returns whether it did. */
+  extended?(call: PendingCall): boolean;
   expired(call: PendingCall): void;
   settled(call: PendingCall): void;
 }
@@ -40,7 +42,9 @@ const HAS_EFFECT: Readonly<Record<LinkCall['request']['type'], boolean>> = {
 /** A call in progress: sent, or waiting to be sent. It ends exactly once. */
 export class PendingCall implements Exchange, Expiring {
   readonly call: LinkCall;
-  readonly deadlineMs: number;
+  deadlineMs: number;
+  /** The whole time, which grows with the deadline. */
+  timeoutMs: number;
   slot = -1;
   readonly #host: CallHost;
   readonly #outcome: CallOutcome;
@@ -64,6 +68,7 @@ export class PendingCall implements Exchange, Expiring {
   constructor(call: LinkCall, deadlineMs: number, host: CallHost, outcome: CallOutcome) {
     this.call = call;
     this.deadlineMs = deadlineMs;
+    this.timeoutMs = call.timeoutMs;
     this.#host = host;
     this.#outcome = outcome;
     this.#ignoreAbort = call.signal && this.#abortBy(call.signal);
@@ -145,6 +150,7 @@ export class PendingCall implements Exchange, Expiring {
   }
 
   expire(): void {
+    if (this.#host.extended?.(this) === true) return;
     const connection = this.#connection;
     if (connection !== undefined) {
       this.#host.onNoResponse(connection, this.#host.now() - this.#sentAtMs);

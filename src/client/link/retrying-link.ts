@@ -23,6 +23,7 @@ import { Endpoints } from './endpoints.ts';
 import { WriteBatcher, mayBeBatched } from './write-batcher.ts';
 import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
+import { extend } from '../time/call-deadline.ts';
 import { Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { TRANSIENT_CODES } from './errors.ts';
@@ -419,6 +420,14 @@ export class RetryingLink implements Link {
     onNoResponse: (connection, forMs) => {
       if (forMs >= MIN_NO_RESPONSE_MS && !connection.isMerelySlow) this.#countFailure(connection);
     },
+    extended: (call) => {
+      const { deadline } = call.call;
+      if (deadline === undefined || !extend(deadline, this.#options.environment)) return false;
+      call.timeoutMs += deadline.deadlineMs - call.deadlineMs;
+      call.deadlineMs = deadline.deadlineMs;
+      this.#deadlines.add(call);
+      return true;
+    },
     expired: (call) =>
       call.fail(timeoutError(call, this.#waiting.has(call) ? this.#connector : undefined)),
     settled: (call) => {
@@ -469,8 +478,8 @@ export class RetryingLink implements Link {
   }
 }
 
-function earliestStart(earliestMs: number, { deadlineMs, call }: PendingCall): number {
-  return Math.min(earliestMs, deadlineMs - call.timeoutMs);
+function earliestStart(earliestMs: number, { deadlineMs, timeoutMs }: PendingCall): number {
+  return Math.min(earliestMs, deadlineMs - timeoutMs);
 }
 
 /** Whether a node responds to this request from its own state, without the leader. */

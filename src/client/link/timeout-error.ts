@@ -23,7 +23,7 @@ const REMEDIES = [
 
 /** @param connector given if the call still waits for a connection */
 export function timeoutError(call: PendingCall, connector: Connector | undefined): HoldfastError {
-  const within = `within ${Math.ceil(call.call.timeoutMs)} ms`;
+  const within = `within ${Math.ceil(call.timeoutMs)} ms`;
   if (connector !== undefined) {
     const tried = withRemedy(connector.describe(), ...connector.rejections());
     const remedy =

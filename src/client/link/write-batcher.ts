@@ -115,7 +115,10 @@ export class WriteBatcher {
     const bytes = this.#waitingBytes + call.request.command.length;
     const fits =
       first === undefined ||
-      (bytes <= MAX_REQUEST_BYTES && Math.abs(call.timeoutMs - first.timeoutMs) < SAME_TIMEOUT_MS);
+      (bytes <= MAX_REQUEST_BYTES &&
+        Math.abs(call.timeoutMs - first.timeoutMs) < SAME_TIMEOUT_MS &&
+        (call.deadline?.maxTimeoutMs === undefined) ===
+          (first.deadline?.maxTimeoutMs === undefined));
     if (!fits) this.flush();
     this.#waiting.push(new Part(call, outcome));
     this.#waitingBytes += call.request.command.length;
@@ -160,7 +163,14 @@ export class WriteBatcher {
     this.#uncounted += uncounted;
     const done = (): void => void (this.#uncounted -= uncounted);
     const call = this.#send(
-      { request, renewed, repeatable: true, isOrdered, timeoutMs },
+      {
+        request,
+        renewed,
+        repeatable: true,
+        isOrdered,
+        timeoutMs,
+        deadline: batch[0]!.call.deadline,
+      },
       {
         onResponse: (result) => {
           done();

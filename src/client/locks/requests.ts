@@ -10,7 +10,7 @@ import type { PutCommand } from '../keys/key-writes.ts';
 import { asUnknown, registryClosed } from '../link/errors.ts';
 import { isGone } from '../sessions/client-session.ts';
 import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
 import { type StopSignal, WaitEnd } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
 import type { Kind } from './entry.ts';
@@ -35,8 +35,7 @@ export function deadlineOf(
   request: LockRequest,
   signal: StopSignal | undefined = request.options.signal,
 ): CallDeadline {
-  const timeoutMs = request.timeoutMs ?? calls.settings.requestTimeoutMs;
-  return { deadlineMs: calls.environment.now() + timeoutMs, timeoutMs, signal };
+  return deadlineIn(calls, request.timeoutMs, signal);
 }
 
 /** One call, until it holds the lock or has left the queue. */

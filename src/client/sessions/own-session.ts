@@ -3,7 +3,7 @@ import type { ClientSession } from './client-session.ts';
 import { TRANSIENT_CODES } from '../link/errors.ts';
 import { WaitEnd } from '../time/waiting.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { endAt, type CallDeadline } from '../time/call-deadline.ts';
 
 /**
  * The registry's own session, used by calls that specify none. It is opened by the first call that
@@ -42,13 +42,14 @@ export class OwnSession {
    * since the write that needed the session was never sent.
    */
   async acquire(deadline: CallDeadline): Promise<ClientSession> {
-    const leftMs = deadline.deadlineMs - this.#environment.now();
     const unsent = 'while it waited for a session, and was not applied';
     const late = `the call timed out ${unsent}: see \`holdfast status\`, or raise \`timeout\``;
     const aborted = `the call was aborted by its signal ${unsent}`;
-    const end = new WaitEnd()
-      .onAbortOf(deadline.signal, () => new HoldfastError('aborted', aborted))
-      .after(leftMs, this.#environment, () => new HoldfastError('timeout', late));
+    const end = new WaitEnd().onAbortOf(
+      deadline.signal,
+      () => new HoldfastError('aborted', aborted),
+    );
+    endAt(deadline, end, this.#environment, () => new HoldfastError('timeout', late));
     try {
       return await this.#acquire(end);
     } finally {

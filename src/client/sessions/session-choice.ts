@@ -29,7 +29,7 @@ import {
 } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { partOf, type CallDeadline } from '../time/call-deadline.ts';
 
 /**
  * The fraction of the client's `requestTimeout` that one attempt to open the registry's own session
@@ -60,7 +60,7 @@ export class SessionChoice implements ClientSessions {
 
   constructor(calls: RegistryCalls, lock: LockCall) {
     this.#lock = lock;
-    const { environment, link, settings } = calls;
+    const { environment, link } = calls;
     this.#calls = calls;
     this.#metadata = new DescribedMetadata(calls);
     this.#clock = new SessionClock(environment);
@@ -72,9 +72,10 @@ export class SessionChoice implements ClientSessions {
     link.onRestore?.(() => {
       for (const session of this.#clock.leases()) session.lostInRestore();
     });
-    const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
-    const open = (): Promise<ClientSession> =>
-      this.#open(this.#ownRequest, true, calls.deadline({ timeout }));
+    const open = (): Promise<ClientSession> => {
+      const deadline = partOf(calls.deadline(undefined), environment.now(), OPENING_SHARE);
+      return this.#open(this.#ownRequest, true, deadline);
+    };
     this.#own = new OwnSession(open, environment);
   }
 

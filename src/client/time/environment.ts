@@ -26,6 +26,8 @@ export interface ClientEnvironment {
    * `sinceMs`. If this method is absent, the event loop never stalls.
    */
   stallSince?(sinceMs: number): number;
+  /** Returns the length of an iteration while the event loop is busy, and otherwise 0. */
+  iterationMs?(): number;
   /** Returns a random number, uniform in [0, 1). */
   random(): number;
   /**
@@ -91,6 +93,7 @@ export const systemClientEnvironment: ClientEnvironment = {
   setTimer: alarms.set,
   onWake: alarms.onWake,
   stallSince: alarms.stallSince,
+  iterationMs: alarms.iterationMs,
   program: {
     name: basename(process.argv[1] ?? process.execPath),
     host: hostname(),

@@ -12,9 +12,9 @@ interface TxnFences {
 
 /** Returns the function that sends a client's transactions, with its fences if they are given. */
 export function commitThrough(calls: RegistryCalls, fences?: TxnFences): Commit {
-  return async (encode, needsSession, options) => {
+  return async (encode, needsSession, options, within) => {
     const command = encode(calls.settings.defaultTtlMs, calls.link.level ?? 0);
-    const deadline = calls.deadline(options);
+    const deadline = within ?? calls.deadline(options);
     const { session } = options;
     const txn = fences?.ofTxn(command, session) ?? command;
     if (txn instanceof Promise) return await txn;

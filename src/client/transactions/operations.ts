@@ -132,6 +132,14 @@ export function expireByPut(key: Key, ttl: Duration): Operation<boolean> {
   );
 }
 
+/** Builds a read of a key that has just changed: its `ttlMs` counts from that change. */
+export function rereadOperation(key: Key): Operation<RegistryRecord | undefined> {
+  return operation({ type: 'get', key: encodeKey(key) }, (result) => {
+    const view = viewIn(result);
+    return viewToReadRecord(view, view.record?.time);
+  });
+}
+
 /** Builds a read of whether a lock is held. */
 export function isLockedOperation(name: ByteString): Operation<boolean> {
   return operation({ type: 'get', key: name }, (result) => viewIn(result).lock !== undefined);

@@ -6,6 +6,7 @@ import {
   type TxnOp,
 } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import type { WriteOptions } from '../api/keys.ts';
 import type {
   BranchOutcome,
@@ -109,6 +110,7 @@ export type Commit = (
   encode: (defaultTtlMs: number, level: number) => TxnCommand,
   needsSession: boolean,
   options: WriteOptions,
+  deadline?: CallDeadline,
 ) => Promise<TxnBranchResult & { readonly revision: number }>;
 
 class SentByCommit<Then extends Operations, Else extends Operations> implements Transaction<

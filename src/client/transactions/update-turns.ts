@@ -17,6 +17,8 @@ const PAUSE_FACTOR = 2;
 const MAX_KEYS = 1_024;
 /** Further updates go on without a turn, which would cost more than it saves in such a burst. */
 const MAX_REQUESTS = 32;
+/** A burst over 300 keys took three times as long with turns, and its races end by themselves. */
+const MAX_LOSING_KEYS = 8;
 /** Leaves space for the suffix, within the smallest default of `maxKeyBytes`. */
 const MAX_NAME_BYTES = 1_000;
 
@@ -40,6 +42,8 @@ export class UpdateTurns {
   readonly #takeLock: TakeLock;
   /** The keys whose next update needs a turn. */
   readonly #contended = new Set<ByteString>();
+  /** The keys whose present update has lost a race. */
+  readonly #losing = new Set<ByteString>();
   readonly #held = new Map<ByteString, Turn>();
   readonly #pausedUntilMs = new Map<ByteString, number>();
   #isPermitted = true;
@@ -53,6 +57,16 @@ export class UpdateTurns {
   /** The lock that a swap reads, to learn whether another client has a turn. */
   lockToRead(key: ByteString): ByteString | undefined {
     return this.#isPermitted && !this.#held.has(key) ? lockOf(key) : undefined;
+  }
+
+  /**
+   * Records that an update has lost a race. A turn costs several swaps, so it takes one only after
+   * its second loss.
+   * @param isUrgent whether the update takes a turn however many others are losing
+   */
+  noteLoss(key: ByteString, isUrgent: boolean): void {
+    if (!this.#losing.has(key)) this.#losing.add(key);
+    else if (isUrgent || this.#losing.size <= MAX_LOSING_KEYS) this.noteContention(key);
   }
 
   noteContention(key: ByteString): void {
@@ -99,6 +113,7 @@ export class UpdateTurns {
 
   /** Ends an update. Its turn ends too, unless the next update follows at once. */
   end(key: ByteString): void {
+    this.#losing.delete(key);
     const turn = this.#held.get(key);
     if (turn === undefined) return;
     const pass = (): void => {

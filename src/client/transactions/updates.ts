@@ -2,18 +2,24 @@
 import { HoldfastError, jitteredBackoffMs, KIB, supports, type Backoff } from '../../base/index.ts';
 import type { ByteString, KeyTtl } from '../../registry/schema/index.ts';
 import { CallGate } from '../calls/call-gate.ts';
-import type { CallOptions, Key, Value } from '../api/common.ts';
+import type { Key, Value } from '../api/common.ts';
 import type { RegistryRecord, UpdateOptions } from '../api/keys.ts';
 import type { Comparison, Operation } from '../api/transactions.ts';
+import { endAt, extend, partOf, type CallDeadline } from '../time/call-deadline.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import { getKey } from '../keys/key-reads.ts';
+import { getLatest } from '../keys/key-reads.ts';
 import { registryClosed } from '../link/errors.ts';
 import { abortError, pause, sharedController, WaitEnd } from '../time/waiting.ts';
 import { checkChange } from '../values/arguments.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import { ttlOf } from '../values/settings.ts';
 import { compare } from './compares.ts';
-import { isLockedOperation, putOperation, replaceOperation } from './operations.ts';
+import {
+  isLockedOperation,
+  putOperation,
+  replaceOperation,
+  rereadOperation,
+} from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
 import { UpdateTurns, type TakeLock } from './update-turns.ts';
 
@@ -29,8 +35,6 @@ const LEVEL_RETRY_MS = 60_000;
 const SWAP_SHARE = 0.3;
 /** With so much time left, one slow read is no reason to give up: it may have met a pause. */
 const SWAP_MS = 500;
-/** A turn costs several swaps, and a brief conflict is over after this many. */
-const SWAPS_BEFORE_TURN = 3;
 const ONE_AT_A_TIME = { min: 1, max: 1, isErratic: true };
 /** A swap does not send a longer value back, since both values must fit into one command. */
 const MAX_COMPARED_BYTES = 64 * KIB;
@@ -48,9 +52,15 @@ interface Update {
   readonly name: ByteString;
   readonly change: Change;
   readonly options: UpdateOptions;
-  readonly deadlineMs: number;
+  readonly deadline: CallDeadline;
   readonly end: WaitEnd;
   waitsFor: keyof typeof DELAYS;
+}
+
+/** The result of an update, or the record that another writer has stored first. */
+interface Attempt {
+  readonly isFinal: boolean;
+  readonly record: Found;
 }
 
 export class Updates {
@@ -72,28 +82,32 @@ export class Updates {
   async update(key: Key, change: Change, options: UpdateOptions): Promise<Found> {
     const name = encodeKey(key);
     checkChange(change);
-    const deadline = this.#calls.deadline(options, 'update');
+    const requested = this.#calls.deadline(options, 'update');
     // Rejects an invalid TTL also while the key exists.
     ttlOf(options);
+    const ownKey = typeof key === 'string' ? key : Uint8Array.from(key);
+    const ownOptions = { ...options };
+    const gate = this.#gateOf(name);
+    // Even a free gate is awaited, so that the writes of this tick are sent before the read.
+    const deadline = await (gate.tryEnter()
+      ? requested
+      : gate.wait(requested, options.timeout === undefined));
     const update: Update = {
-      key: typeof key === 'string' ? key : Uint8Array.from(key),
+      key: ownKey,
       name,
       change,
-      options: { ...options },
-      deadlineMs: deadline.deadlineMs,
+      options: ownOptions,
+      deadline,
       end: new WaitEnd(),
       waitsFor: 'queue',
     };
-    const gate = this.#gateOf(name);
-    // Even a free gate is awaited, so that the writes of this tick are sent before the read.
-    await (gate.tryEnter() || gate.wait(deadline));
     try {
       this.#limit(update);
       return await this.#run(update);
     } finally {
       update.end.dispose();
       this.#turns.end(name);
-      gate.leave();
+      gate.leave(deadline);
       if (gate.isIdle) this.#gates.delete(name);
     }
   }
@@ -114,30 +128,31 @@ export class Updates {
 
   #limit(update: Update): void {
     const { environment } = this.#calls;
-    const { name, options, deadlineMs } = update;
+    const { name, options, deadline } = update;
     const { signal } = options;
     update.end
       .onAbortOf(signal, () => abortError(signal!, `the update of '${textOf(name)}'`))
-      .onAbortOf(this.#closed.signal, registryClosed)
-      .after(deadlineMs - environment.now(), environment, () => timedOut(name, update.waitsFor));
+      .onAbortOf(this.#closed.signal, registryClosed);
+    endAt(deadline, update.end, environment, () => timedOut(name, update.waitsFor));
   }
 
   async #run(update: Update): Promise<Found> {
     const { environment } = this.#calls;
     const { name, end } = update;
-    for (let failures = 0; ; failures++) {
+    for (let rounds = 0; ; rounds++) {
       end.throwIfEnded();
       if (this.#turns.begin(name)) {
         update.waitsFor = 'backoff';
-        const leftMs = update.deadlineMs - environment.now();
+        const leftMs = update.deadline.deadlineMs - environment.now();
         await end.race(this.#turns.take(name, leftMs, () => end.error === undefined));
       }
-      const before = await this.#read(update);
-      const result = await this.#attempt(update, before);
-      if (result !== 'conflict') return result;
-      if (failures + 1 >= SWAPS_BEFORE_TURN) this.#turns.noteContention(name);
-      if (failures === 0) continue;
-      const delayMs = jitteredBackoffMs(BACKOFF, failures - 1, environment.random());
+      let attempt = await this.#attempt(update, await this.#read(update));
+      // Most conflicts are brief, and the failed swap has returned the new record.
+      if (!attempt.isFinal && rounds === 0) attempt = await this.#attempt(update, attempt.record);
+      if (attempt.isFinal) return attempt.record;
+      const { deadlineMs, timeoutMs = 0 } = update.deadline;
+      this.#turns.noteLoss(name, deadlineMs - environment.now() < timeoutMs / 2);
+      const delayMs = jitteredBackoffMs(BACKOFF, rounds, environment.random());
       await pause(delayMs, environment, end.signal);
     }
   }
@@ -146,9 +161,15 @@ export class Updates {
   async #read(update: Update): Promise<Found> {
     const { environment } = this.#calls;
     const sinceMs = environment.now();
-    const record = await getKey(this.#calls, update.key, this.#callOptions(update));
-    const leftMs = update.deadlineMs - environment.now();
-    const isSlow = leftMs < SWAP_SHARE * (update.deadlineMs - sinceMs);
+    const record = await getLatest(
+      this.#calls,
+      update.name,
+      'linearizable',
+      this.#nextDeadline(update),
+    );
+    extend(update.deadline, environment);
+    const leftMs = update.deadline.deadlineMs - environment.now();
+    const isSlow = leftMs < SWAP_SHARE * (update.deadline.deadlineMs - sinceMs);
     const wasSlowBefore = sinceMs >= this.#slowAtMs;
     this.#slowAtMs = isSlow ? Math.min(this.#slowAtMs, environment.now()) : Infinity;
     if (isSlow && (wasSlowBefore || leftMs < SWAP_MS))
@@ -156,7 +177,7 @@ export class Updates {
     return record;
   }
 
-  async #attempt(update: Update, before: Found): Promise<Found | 'conflict'> {
+  async #attempt(update: Update, before: Found): Promise<Attempt> {
     const { key, options, end } = update;
     const { link, environment } = this.#calls;
     const keepsTtl = before?.expiresAt !== undefined;
@@ -166,7 +187,7 @@ export class Updates {
     end.throwIfEnded();
     update.waitsFor = 'change';
     const value = await end.race(Promise.resolve(before).then(update.change));
-    if (value === undefined || value === before) return before;
+    if (value === undefined || value === before) return { isFinal: true, record: before };
     update.waitsFor = 'backoff';
     if (before === undefined) {
       return await this.#swap(update, conditions, putOperation(key, value, options));
@@ -189,15 +210,18 @@ export class Updates {
     update: Update,
     conditions: readonly Comparison[],
     put: Operation<RegistryRecord>,
-  ): Promise<RegistryRecord | 'conflict'> {
+  ): Promise<Attempt> {
     const { session } = update.options;
-    const commit = async (...reads: Operation<boolean>[]): Promise<RegistryRecord | 'conflict'> => {
-      const { succeeded, results } = await transaction(this.#commit)
+    const send: Commit = (encode, needsSession, options) =>
+      this.#commit(encode, needsSession, options, this.#nextDeadline(update));
+    const commit = async (...reads: Operation<boolean>[]): Promise<Attempt> => {
+      const { succeeded, results } = await transaction(send)
         .if(...conditions)
         .then(put, ...reads)
-        .commit({ ...this.#callOptions(update), ...(session !== undefined && { session }) });
+        .else(rereadOperation(update.key))
+        .commit(session === undefined ? {} : { session });
       if (results[1] === true) this.#turns.noteContention(update.name);
-      return succeeded ? results[0] : 'conflict';
+      return { isFinal: succeeded, record: results[0] };
     };
     const lock = this.#turns.lockToRead(update.name);
     if (lock === undefined) return await commit();
@@ -211,11 +235,10 @@ export class Updates {
     }
   }
 
-  /** Returns the options for an update's next request. Throws if the update has ended. */
-  #callOptions({ end, deadlineMs, options: { signal } }: Update): CallOptions {
+  /** Returns the deadline of an update's next request. Throws if the update has ended. */
+  #nextDeadline({ end, deadline }: Update): CallDeadline {
     end.throwIfEnded();
-    const timeout = Math.max(1, Math.ceil(deadlineMs - this.#calls.environment.now()));
-    return signal === undefined ? { timeout } : { timeout, signal };
+    return partOf(deadline, this.#calls.environment.now());
   }
 }
 

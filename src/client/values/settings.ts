@@ -29,6 +29,8 @@ export interface RegistrySettings {
   /** The client's name as operators see it; '' to use the program's name. */
   readonly name: string;
   readonly requestTimeoutMs: number;
+  /** How far the default timeout may grow in a busy process. One that a program sets never does. */
+  readonly maxRequestTimeoutMs: number;
   /** The TTL of keys that are put without one; 0 if such keys never expire. */
   readonly defaultTtlMs: number;
   readonly sessionTtlMs: number;
@@ -56,6 +58,7 @@ export interface ConnectSettings {
 
 /** Maximum length of the client's name, which the cluster stores with each session. */
 const MAX_NAME_CHARS = 255;
+const BUSY_TIMEOUT_MS = 30_000;
 
 function duration(what: string, defaultMs: number, parse = parseDuration): z.ZodType<number> {
   return z
@@ -138,7 +141,7 @@ const connectSchema = optionsSchema(connectFields)
 export function registrySettings(options: RegistryOptions): RegistrySettings {
   const parsed = registrySchema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid('registry options', parsed.error);
-  return settingsOf(parsed.data);
+  return settingsOf(parsed.data, options);
 }
 
 /** @throws HoldfastError `invalid-argument` that lists every violated rule. */
@@ -149,7 +152,7 @@ export function connectSettings(options: ConnectOptions | DiscoverOptions): Conn
   const discovery = discover === undefined ? undefined : discoveryOf(discover as Discover);
   const tls = secretTls(options) ?? options.tls;
   if (tls !== undefined) loadTls(tls);
-  const registry = settingsOf(parsed.data);
+  const registry = settingsOf(parsed.data, options);
   return {
     endpoints,
     discovery,
@@ -161,10 +164,15 @@ export function connectSettings(options: ConnectOptions | DiscoverOptions): Conn
   };
 }
 
-function settingsOf(fields: z.infer<typeof registrySchema>): RegistrySettings {
+function settingsOf(
+  fields: z.infer<typeof registrySchema>,
+  given: RegistryOptions,
+): RegistrySettings {
   return {
     name: fields.name,
     requestTimeoutMs: fields.requestTimeout,
+    maxRequestTimeoutMs:
+      given.requestTimeout === undefined ? BUSY_TIMEOUT_MS : fields.requestTimeout,
     defaultTtlMs: fields.defaultTtl,
     sessionTtlMs: fields.sessionTtl,
     exactlyOnce: fields.exactlyOnce,

@@ -112,7 +112,7 @@ class TestHost implements ServiceHost {
       if (delayMs <= 0) this.#defer(() => clock.nextTimer(clock.date)?.callback());
       return clock.setTimer(Math.max(0, Math.ceil(delayMs)), callback);
     };
-    const awake = { onWake: () => () => undefined, stallSince: () => 0 };
+    const awake = { onWake: () => () => undefined, stallSince: () => 0, iterationMs: () => 0 };
     const { warn } = this.log;
     this.environment = { now, date, setTimer, random: () => 0, warn, ...awake };
     // An effect has a deadline for as long as its handler runs.

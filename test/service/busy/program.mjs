@@ -9,6 +9,7 @@ import { Holdfast } from 'holdfast';
 
 const CALLERS = 10;
 const WRITE_EVERY_MS = 200;
+const UPDATE_PAUSE_MS = 1_000;
 
 const node = Holdfast.service('shop');
 await node.start();
@@ -37,6 +38,18 @@ setInterval(() => {
   const { role, membership } = node.status().node ?? {};
   console.log(`${role} of ${membership?.voters.length ?? 0} voters`);
 }, WRITE_EVERY_MS);
+
+/** An update takes twice the round trips of a put. */
+function updateTotal() {
+  node.registry
+    .update(`total/${process.pid}`, (total) => String(Number(total?.text() ?? 0) + 1))
+    .then(
+      () => console.log('updated'),
+      (error) => console.log(`failed: ${error.message}`),
+    )
+    .finally(() => setTimeout(updateTotal, UPDATE_PAUSE_MS));
+}
+updateTotal();
 
 for await (const line of createInterface(process.stdin)) {
   if (line === 'check') {
