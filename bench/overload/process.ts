@@ -1,6 +1,8 @@
 /** A process that loads `Holdfast.service` on request: `node process.js JSON`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import type * as Library from '../../src/index.ts';
 import type { Figures } from '../measure/figures.ts';
 import type { OverloadCall, OverloadRequest } from './spec.ts';
@@ -28,6 +30,14 @@ const CALLS: Record<OverloadCall, () => Promise<unknown>> = {
 function stopwatch(): () => number {
   const beganMs = performance.now();
   return () => performance.now() - beganMs;
+}
+
+/** The peak also counts garbage, which V8 lets grow to a multiple of this. */
+function liveBytes(): number {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
 }
 
 function succeeds(call: Promise<unknown>): Promise<boolean> {
@@ -77,12 +87,14 @@ async function flood(call: OverloadCall, perSecond: number, forMs: number): Prom
     runsPerSecond: (1000 * (runs - before.runs)) / halfMs(),
   };
   const recoveryMs = stopwatch();
+  const liveMiB = liveBytes() / 2 ** 20;
   while (recoveryMs() < MAX_RECOVERY_MS && !(await succeeds(CALLS[call]()))) await sleep(50);
   return {
     ...rates,
     unknown,
     lostLocks: Number(bystander.signal.aborted),
     recoveryMs: recoveryMs(),
+    liveMiB,
     peakMiB: process.resourceUsage().maxRSS / 1024,
   };
 }

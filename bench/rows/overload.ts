@@ -117,6 +117,7 @@ export const overload: Family = {
     { figure: 'lostLocks', title: 'lost locks', digits: 0 },
     { figure: 'quietFailed', title: 'others failed', digits: 0 },
     { figure: 'recoveryMs', title: 'recovery ms', digits: 0 },
+    { figure: 'liveMiB', title: 'live MiB', digits: 0 },
     { figure: 'peakMiB', title: 'peak MiB', digits: 0 },
   ],
   headline: 'perSecond',
