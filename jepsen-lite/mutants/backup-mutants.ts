@@ -34,7 +34,7 @@ export const backupMutants: readonly Mutant[] = [
     breaks: 'a cluster that begins from a backup grants locks that are still held',
     foundBy: 'one-holder',
     file: 'src/backups/restorer.js',
-    text: 'machine.beginHold(isFinal(loss) ? Infinity : silentMs, date)',
+    text: 'machine.beginHold(this.#gate.goneMs, date, isFinal(loss))',
     replacement: 'machine.view',
     workload: BACKUPS,
   },

@@ -208,8 +208,8 @@ const bugs: readonly Mutant[] = [
     breaks: 'a recovered cluster grants a lock before the TTL of its former holder has passed',
     foundBy: 'one-holder',
     file: 'src/registry/recovery-hold.js',
-    text: 'time + owner.ttlMs + terms.delayMs',
-    replacement: 'time',
+    text: 'owner.ttlMs + terms.delayMs - goneMs',
+    replacement: '0',
   },
   {
     id: 'yields-for-ever',

@@ -175,7 +175,7 @@ export class AutoBackups implements ReplicaBackups {
   }
 
   get goneMs(): number {
-    return Math.floor(this.#gate.goneMs(true));
+    return this.#gate.goneMs;
   }
 
   /** Waits for the storage, and resolves to whether it has all writes of a stopped log. */

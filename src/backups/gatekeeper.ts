@@ -77,11 +77,8 @@ export class Gatekeeper {
     return this.#claim?.before;
   }
 
-  /**
-   * How long the former cluster had been gone at this process's claim; 0 unless that has won.
-   * @param isSurvivor whether this process was in touch with that cluster until its wait began
-   */
-  goneMs(isSurvivor: boolean): number {
+  /** How long the former cluster had been gone at this process's claim; 0 unless that has won. */
+  get goneMs(): number {
     const claim = this.#claim;
     if (claim === undefined || this.watch.last?.records[0]?.claim !== claim.record.claim) return 0;
     const { before, run, askedAtMs } = claim;
@@ -89,7 +86,7 @@ export class Gatekeeper {
     // The owner may have served until its next heartbeat was due.
     const silentMs = Math.max(0, (before.markCount + 1) * STEP_MS - HEARTBEAT_MS);
     // A leader that had lost the storage may have served after the first marks.
-    return isSurvivor ? Math.min(silentMs, askedAtMs - run.begunAtMs) : silentMs;
+    return Math.floor(Math.min(silentMs, askedAtMs - run.begunAtMs));
   }
 
   /** Call it when the cluster serves. Whoever is sealed after that must claim again. */

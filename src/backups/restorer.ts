@@ -70,8 +70,7 @@ export class Restorer {
     this.#report(loaded, loss);
     if (recentCrashes(before, lastEpoch(before), date) > 1) environment.log('error', CRASH_LOOP);
     const [owner] = before.records;
-    const silentMs = this.#gate.goneMs(false);
-    const { revision, time } = machine.beginHold(isFinal(loss) ? Infinity : silentMs, date);
+    const { revision, time } = machine.beginHold(this.#gate.goneMs, date, isFinal(loss));
     // The bootstrap raises it to the date. This covers a clock that is behind.
     const index = Math.max(revision, file.index, before.backups[0]?.index ?? 0) + LOST_WRITES;
     // Clients may have followed a cluster that has left no good backup.

@@ -29,10 +29,11 @@ export interface HeldState {
 
 /**
  * Adds the hold to a survivor's state or to a backup's, before a seed is made of it.
- * @param passedMs how long the lost cluster has been gone; Infinity if the state lacks no grant
+ * @param goneMs how long the lost cluster has neither granted anything nor renewed a session
  * @param date the present date. The hold begins after the downtime, which would otherwise end it.
+ * @param isFinal whether the state lacks no grant
  */
-export function beginHold(state: RegistryState, passedMs = 0, date = 0): HeldState {
+export function beginHold(state: RegistryState, goneMs = 0, date = 0, isFinal = false): HeldState {
   const { store } = state;
   const { revision } = store;
   const time = Math.max(store.time, state.dates.timeAt(date));
@@ -42,7 +43,7 @@ export function beginHold(state: RegistryState, passedMs = 0, date = 0): HeldSta
     // The seed keeps etcd's leases, with their locks.
     if (owner === undefined || owner.lease !== undefined) continue;
     const stored = store.values.store(entry.latest.value);
-    const expiresAt = time + owner.ttlMs + terms.delayMs;
+    const expiresAt = time + Math.max(0, owner.ttlMs + terms.delayMs - goneMs);
     store.put({ key: entry.key, stored, session: NO_SESSION, expiresAt, node: '' });
   }
   // Those writes may have granted any other lock or job. A survivor without data knows no TTL.
@@ -62,7 +63,7 @@ export function beginHold(state: RegistryState, passedMs = 0, date = 0): HeldSta
       store.put({ key, stored, session: NO_SESSION, expiresAt, node: latest.node });
     }
   }
-  holdMs = Math.max(0, holdMs - passedMs);
+  holdMs = isFinal ? 0 : Math.max(0, holdMs - goneMs);
   if (holdMs > 0)
     store.put({
       key: HOLD_KEY,

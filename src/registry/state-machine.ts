@@ -271,8 +271,8 @@ export class RegistryStateMachine {
   }
 
   /** Prepares a survivor's state for `intoSeed`. No node may run on this machine. */
-  beginHold(passedMs?: number, date?: number): HeldState {
-    return beginHold(this.#current.state, passedMs, date);
+  beginHold(goneMs?: number, date?: number, isFinal?: boolean): HeldState {
+    return beginHold(this.#current.state, goneMs, date, isFinal);
   }
 
   /** Like `beginAt` for the own state, which it consumes. A copy might not fit into the heap. */

@@ -20,8 +20,8 @@ function cluster(level = NEWEST_LEVEL): Rig {
   return rig;
 }
 
-function recovered(rig: Rig): Rig {
-  rig.machine.beginHold();
+function recovered(rig: Rig, goneMs = 0, isFinal = false): Rig {
+  rig.machine.beginHold(goneMs, 0, isFinal);
   const image = new SnapshotImage();
   image.push(rig.snapshot());
   image.finish();
@@ -97,6 +97,39 @@ for (const level of [4, 5, NEWEST_LEVEL]) {
     resultOf(take('delayed'), 'lock');
   });
 }
+
+/** Returns a cluster in which each lock has a session with the given TTL. */
+function holding(ttls: Record<string, number>, terms = EXCLUSIVE): Rig {
+  const rig = cluster();
+  for (const [name, ttlMs] of Object.entries(ttls)) rig.token(name, rig.open(ttlMs), terms);
+  return rig;
+}
+
+function assertTakenFor(rig: Rig, name: string, ms: number): void {
+  const take = () => rig.lock(name, rig.open(), false, EXCLUSIVE);
+  after(rig, ms - 1);
+  rejected(take(), 'locked');
+  after(rig, 1);
+  resultOf(take(), 'lock');
+}
+
+void test('[AUTO-26] the silence counts towards the TTL of a held lock', () => {
+  const rig = recovered(holding({ usual: 15_000, slow: HOUR_MS }), 20_000);
+  assert.equal(rejectionOf(rig), undefined);
+  resultOf(rig.lock('usual', rig.open(), false, EXCLUSIVE), 'lock');
+  assertTakenFor(rig, 'slow', HOUR_MS - 20_000);
+});
+
+void test('[AUTO-26] the silence counts once towards a TTL and its lock-delay', () => {
+  const old = holding({ delayed: 15_000 }, { ...EXCLUSIVE, delayMs: 10_000 });
+  assertTakenFor(recovered(old, 20_000), 'delayed', 5_000);
+});
+
+void test('[AUTO-7] after a final backup, only the held locks wait, for their whole TTL', () => {
+  const rig = recovered(holding({ usual: 15_000 }), 0, true);
+  assert.equal(rejectionOf(rig), undefined);
+  assertTakenFor(rig, 'usual', 15_000);
+});
 
 void test('[REPLICA-143] ephemeral keys expire in the new cluster, within the hold', () => {
   const old = cluster();

@@ -45,14 +45,14 @@ export interface Survivor {
   readonly machine: StateMachine & {
     /** Keeps locks and jobs from new holders for `holdMs`. Returns where the state had ended. */
     beginHold(
-      passedMs: number,
+      goneMs: number,
       date: number,
     ): Readonly<Record<'revision' | 'time' | 'date' | 'holdMs', number>>;
     /** Returns what `beginAt` would for this state. The machine is useless afterwards. */
     intoSeed(index: number): AsyncIterable<Uint8Array>;
   };
   readonly lastIndex: number;
-  /** How long the cluster is known to have granted nothing. */
+  /** How long the cluster is known to have granted nothing, and renewed no session. */
   readonly goneMs?: number;
 }
 
