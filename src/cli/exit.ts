@@ -89,17 +89,17 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
   'no-such-map': 'see `holdfast map list`, or create it with `holdfast map create`',
   'not-held': '`holdfast locks NAME` shows the session and token of the holder',
   'session-expired': '`holdfast session list` shows those that are open',
-  'data-in-use': 'or give this node a directory of its own with --data',
   'address-in-use': 'stop what listens there, or choose another port',
   overloaded: 'reduce the load, then retry',
   denied: '`holdfast whoami` shows your permissions',
 };
 
 const EXPIRED = 'renew the certificate, or replace the CA, that has expired';
+const OWN_DATA = 'or give this node a directory of its own with --data';
 
-function adviceFor({ code, fields, message }: HoldfastError): string | undefined {
+function adviceFor({ code, fields, message }: HoldfastError, command?: string): string | undefined {
   if (code === 'wrong-certificate' && message.includes('HOLDFAST_SECRET')) return undefined;
-  if (code === 'data-in-use' && message.includes('stop all its processes')) return undefined;
+  if (code === 'data-in-use' && command === 'serve') return OWN_DATA;
   // Add no advice for a client that has not logged in: the error's message already says to log in.
   if (fields?.reason === 'anonymous') return undefined;
   return fields?.reason === 'certificate-expired' ? EXPIRED : ADVICE[code];
@@ -117,11 +117,11 @@ export function exitCodeOf(error: unknown): number {
 /**
  * An error as `-w json` prints it, one line on stderr; undefined when there is nothing to print.
  */
-export function errorJson(thrown: unknown, exitCode: number): string | undefined {
+export function errorJson(thrown: unknown, exitCode: number, command?: string): string | undefined {
   const error = originalOf(thrown);
   if (error instanceof HoldfastError) {
     const { code, message, outcome, issues, fields } = error;
-    const advice = adviceFor(error);
+    const advice = adviceFor(error, command);
     return printableJson(
       JSON.stringify({ error: { code, message, outcome, exitCode, advice, issues, fields } }),
     );
@@ -143,11 +143,11 @@ export function errorCodeJson(code: string, message: string, exitCode: number): 
 }
 
 /** One line that says what was wrong and what to do; '' when there is nothing to print. */
-export function errorLine(error: unknown): string {
-  return oneLine(wordsOf(originalOf(error)).replaceAll(/\s*\n\s*/g, ' '));
+export function errorLine(error: unknown, command?: string): string {
+  return oneLine(wordsOf(originalOf(error), command).replaceAll(/\s*\n\s*/g, ' '));
 }
 
-function wordsOf(error: unknown): string {
+function wordsOf(error: unknown, command?: string): string {
   if (error instanceof ExitError) {
     const named = error.code !== '' && error.code !== USAGE;
     return named ? `${error.code}: ${error.message}` : error.message;
@@ -157,7 +157,7 @@ function wordsOf(error: unknown): string {
   if (error.outcome === 'unknown') {
     parts.push('the write may have been applied, or may still be: retry only if it is idempotent');
   }
-  const advice = adviceFor(error);
+  const advice = adviceFor(error, command);
   // The client library ends this message with a remedy that fits its reasons.
   const hasRemedy = error.message.startsWith('no endpoint reached');
   if (advice !== undefined && !hasRemedy && !error.message.endsWith(advice)) parts.push(advice);

@@ -37,12 +37,13 @@ export async function runProgram(program: Command, options: RunOptions = {}): Pr
 }
 
 function report(program: Command, error: unknown, exitCode: number): void {
+  const [command] = program.args;
   if (printsJson(program)) {
-    const json = errorJson(error, exitCode);
+    const json = errorJson(error, exitCode, command);
     if (json !== undefined) process.stderr.write(`${json}\n`);
     return;
   }
-  const line = errorLine(error);
+  const line = errorLine(error, command);
   if (line !== '') process.stderr.write(`${program.name()}: ${line}\n`);
 }
 
