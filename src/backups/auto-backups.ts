@@ -6,7 +6,7 @@ import type { RegistryStateMachine } from '../registry/index.ts';
 import type { GatedHost, GateView, LogPosition } from '../replica/index.ts';
 import type { ReplicaBackups, StoredState, Verdict } from '../replica/index.ts';
 import { contextOf, dateOf, sleep, type BackupContext, type BackupSettings } from './context.ts';
-import type { WaitReason } from './gate.ts';
+import { isPreviewBeside, type WaitReason } from './gate.ts';
 import { Gatekeeper, type Outcome } from './gatekeeper.ts';
 import { outsiderError, unusableError, waitText } from './messages.ts';
 import { Problems } from './problems.ts';
@@ -108,7 +108,7 @@ export class AutoBackups implements ReplicaBackups {
     if (isOtherEnvironment(top, this.#context)) return undefined;
     const { copySign, isPreview = false } = this.#context;
     // A copy that joined the owner would work on the live data.
-    const mayBeCopy = copySign !== undefined || (isPreview && top.platform === '');
+    const mayBeCopy = copySign !== undefined || isPreviewBeside(top, isPreview);
     return mayBeCopy ? { ...top, members: [] } : top;
   }
 

@@ -10,6 +10,7 @@ import { isOtherEnvironment } from './record.ts';
 import type { OwnerRecord, PlatformEnvironment, Start } from './record.ts';
 import { addsNothing, hasEnded, hasFinalWith, isBehind, isKept, isOutdated } from './standing.ts';
 import {
+  isHeldElsewhere,
   isMisplaced,
   isSavedFinally,
   lastOwner,
@@ -18,6 +19,7 @@ import {
   type Log,
   type Look,
 } from './standing.ts';
+import type { Tenancy } from './tenancy.ts';
 
 /** A mark stands for this much silence, which one process has watched without a failed call. */
 export const STEP_MS = 5_000;
@@ -40,6 +42,7 @@ export interface Candidate extends GateView, PlatformEnvironment {
   readonly mayTakeAnyRank: boolean;
   readonly isPreview: boolean;
   readonly copySign: CopySign | undefined;
+  readonly tenancy: Tenancy['type'];
   /** False for fixed peers, which only a person stops. */
   readonly mayYield: boolean;
 }
@@ -64,7 +67,7 @@ export type WaitReason =
 export type Decision =
   /** `ended`: the final backup of a node that stops exists already. */
   | { readonly type: 'resume' | 'begin' | 'continue' | 'ended' }
-  /** Resume, although another cluster keeps the storage. */
+  /** Resume, although another cluster may keep the storage. */
   | { readonly type: 'bypass' }
   /** Both ask for one conditional write, and another look. */
   | { readonly type: 'mark' }
@@ -100,6 +103,11 @@ export function isOutsider(reason: WaitReason): reason is Outsider {
   return OUTSIDERS.includes(reason as Outsider);
 }
 
+/** A record that names no environment, as those of 0.7.0, may be production's. */
+export function isPreviewBeside({ platform }: OwnerRecord, isPreview: boolean): boolean {
+  return isPreview && platform === '';
+}
+
 function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   const [top] = look.records;
   if (top === undefined) return undefined;
@@ -110,7 +118,7 @@ function outsiderTo(look: Look, own: Candidate): Outsider | undefined {
   if (record !== undefined) return undefined;
   const sharesSecret = isAdopted || top.secrets.some((one) => own.secrets.includes(one));
   if (top.secrets.length > 0 && !sharesSecret) return 'secret';
-  if (own.isPreview && top.platform === '') return 'preview';
+  if (isPreviewBeside(top, own.isPreview)) return 'preview';
   const copy = copySignIn(look, own);
   if (copy === 'drill' || copy === 'development') return copy;
   // A laptop with a copy of the variables would wait beside a living owner.
@@ -145,13 +153,15 @@ function asOutdated(look: Look, own: Candidate, log: Log): Decision {
 
 function yieldOf(look: Look, own: Candidate, log: Log): Yield {
   const { clusterId: successor } = newestOwner(look)!;
-  const saves = own.node === 'serving' || !isKept(look, log);
+  const losesWrites = own.node === 'serving' || !isKept(look, log);
+  // A successor on another machine may be a copy that has won the gap of a deploy.
+  const saves = losesWrites || (leads(own) && lastOwner(look) === 'one-machine');
   const epoch = recordOf(look, log)?.epoch ?? Infinity;
   const isReverted = look.records.some((one) => one.start === 'revert' && one.epoch > epoch);
   const isGivenUp = isReverted || wasRecoveredFrom(successor, log.clusterId);
   // A leader's data are a whole service's, which may still run on another directory.
   const mayRunElsewhere = leads(own) && !hasEnded(look) && lastOwner(look) !== 'command';
-  const discards = own.mayRecover || isGivenUp || (!saves && !mayRunElsewhere);
+  const discards = own.mayRecover || isGivenUp || (!losesWrites && !mayRunElsewhere);
   return { type: 'yield', successor, saves, discards, isReverted };
 }
 
@@ -161,11 +171,22 @@ function asLeader(look: Look, own: Candidate, log: Log): Decision {
     // It is deposed, or runs on an old copy of its disk.
     return own.mayYield && own.node !== 'stopping' ? yieldOf(look, own, log) : wait('deposed');
   }
+  if (own.tenancy === 'copy') return wait('two-clusters');
   if (top === undefined || hasEnded(look)) return claim('resume');
+  // A volume that has moved serves at once, but writes only when its last holder proves to be gone.
+  if (mayHaveLivingHolder(look, own, log)) {
+    return own.node === 'sealed' ? { type: 'bypass' } : wait('owner');
+  }
   if (recordOf(look, log) !== top) return untilSilent(look, SILENCE_MS.leader) ?? claim('resume');
   if (own.node !== 'sealed' || top.claim === own.claim?.id) return RESUME;
   // One machine undoes no stop, so its heartbeat suffices while nobody waits for its silence.
   return lastOwner(look) !== 'replicas' && look.markCount === 0 ? RESUME : claim('resume');
+}
+
+/** A mark ends the doubt, since the silence of a holder that serves must not count for a rival. */
+function mayHaveLivingHolder(look: Look, own: Candidate, log: Log): boolean {
+  const isSilent = look.watchedMs >= LIVING_MS || look.markCount > 0;
+  return own.tenancy === 'unproved' && isHeldElsewhere(look, log) && !isSilent;
 }
 
 function withoutLeader(look: Look, own: Candidate): Decision {

@@ -8,6 +8,7 @@ import { Heartbeat, HEARTBEAT_MS } from './heartbeat.ts';
 import { recordIn, recordText, type OwnerRecord, type Start } from './record.ts';
 import { addsNothing, hasEnded, lastEpoch, newestOwner, recordOf, type Look } from './standing.ts';
 import { StorageWatch } from './storage-watch.ts';
+import { tenancyAfter, UNPROVED, type Tenancy } from './tenancy.ts';
 
 /** Leaders and disks resume once the storage has failed for this long. */
 const FAILED_MS = 3_000;
@@ -63,6 +64,7 @@ export class Gatekeeper {
   readonly #context: BackupContext;
   readonly #writer: string;
   #claim: Claim | undefined;
+  #tenancy: Tenancy = UNPROVED;
   #origin: Origin = { parent: '', keptIndex: 0 };
 
   constructor(context: BackupContext) {
@@ -116,6 +118,7 @@ export class Gatekeeper {
     const known = held?.epoch === top!.epoch ? held : top!;
     const record = { ...this.#signed(known), clusterId, start: known.start || 'resume' };
     this.heartbeat.hold(record, top!, signal);
+    this.#tenancy = { type: 'owner' };
   }
 
   async #untilFailed(run: Run): Promise<Outcome> {
@@ -161,6 +164,8 @@ export class Gatekeeper {
     if (run.storage.type === 'working') run.storage = { type: 'asked', sinceMs: environment.now() };
     const look = await this.watch.look(run.signal);
     run.signal.throwIfAborted();
+    const { log } = this.#candidate(run);
+    if (log !== undefined) this.#tenancy = tenancyAfter(this.#tenancy, look, log);
     const own = this.#candidate(run);
     const decision = decide(look, own);
     if (decision.type === 'claim') await this.#makeClaim(run, look, own, decision.start);
@@ -205,9 +210,11 @@ export class Gatekeeper {
   #signed(record: OwnerRecord): OwnerRecord {
     const { clusterName, host, storage, secrets = [], rank = 0 } = this.#context;
     const { platform, environmentId } = this.#context;
-    const { addresses, isEphemeral = false } = this.host ?? {};
-    const cluster = { members: addresses?.() ?? [], secrets, isEphemeral, platform, environmentId };
-    const own = { clusterName, host, writer: this.#writer, storage: storage.address };
+    const { name = '', addresses, isEphemeral = false } = this.host ?? {};
+    const members = addresses?.() ?? [];
+    const cluster = { members, secrets, isEphemeral, platform, environmentId };
+    const holder = members.length === 0 ? name : '';
+    const own = { clusterName, host, holder, writer: this.#writer, storage: storage.address };
     return { ...record, ...own, ...cluster, rank: Math.max(record.rank, rank) };
   }
 
@@ -227,6 +234,7 @@ export class Gatekeeper {
       mayTakeAnyRank,
       isPreview,
       copySign,
+      tenancy: this.#tenancy.type,
       mayYield: this.host !== undefined,
     };
   }

@@ -17,6 +17,8 @@ export interface OwnerRecord {
   /** The last process to write. */
   readonly writer: string;
   readonly replica: string;
+  /** Names the host and directory of one machine's store, while the writer has that open. */
+  readonly holder: string;
   /** Counts the writes, so that each changes the text. */
   readonly beat: number;
   /** A `Start`; '' if 0.6.0 has claimed or rewritten the record. */
@@ -86,6 +88,7 @@ export function recordIn(epoch: number, json: string): OwnerRecord {
     host: text('host'),
     writer: text('writer'),
     replica: text('replica'),
+    holder: text('holder'),
     beat: number('beat'),
     start: text('start'),
     claim: text('claim'),

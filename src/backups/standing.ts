@@ -49,6 +49,12 @@ export function recordOf({ records }: Look, log: Log | undefined): OwnerRecord |
   });
 }
 
+/** Whether the highest record is of the log's cluster, and comes from another copy of its store. */
+export function isHeldElsewhere(look: Look, log: Log): boolean {
+  const [top] = look.records;
+  return !!top?.holder && top.holder !== log.bootstrapper && recordOf(look, log) === top;
+}
+
 /** Returns the record of the newest backup, if it shows whose that is. */
 export function newestOwner({ records, backups: [newest] }: Look): OwnerRecord | undefined {
   const record = records.find(({ epoch }) => epoch === newest?.epoch);

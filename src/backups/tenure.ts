@@ -9,6 +9,7 @@ import { HEARTBEAT_MS } from './heartbeat.ts';
 import { outsiderError, TWO_CLUSTERS } from './messages.ts';
 import { logOf, Saver, type BackupSource } from './saver.ts';
 import type { Look } from './standing.ts';
+import { keepReplaced } from './upload.ts';
 import type { Urgency } from './urgency.ts';
 
 const POLL_MS = 10;
@@ -87,7 +88,10 @@ export class Tenure {
     };
     const { decision, look } = await this.#gate.pass({ view, waits }, signal);
     if (decision.type === 'ended') return;
-    this.#own(look!, signal);
+    const owning = this.#own(look!, signal);
+    // The next holder of the store must not take these heartbeats for those of a living source.
+    this.#gate.heartbeat.amend({ holder: '' });
+    await owning;
     while (!this.#gate.heartbeat.isRecorded) await sleep(this.#context, POLL_MS, signal);
     await this.#saver.save(this.#epoch!, isFinal, signal);
     if (this.#aside !== undefined) await this.#context.storage.delete(this.#aside, signal);
@@ -112,14 +116,15 @@ export class Tenure {
       if (isDismissed) return admission.dismiss(outcome);
       if (mayServe) admission.admit();
       const look = mayServe ? outcome.look : undefined;
-      if (look !== undefined) this.#own(look, signal);
+      if (look !== undefined) await this.#own(look, signal);
       if (look !== undefined) this.#deleteOldMarks(look, signal).catch(() => undefined);
       await sleep(this.#context, look === undefined ? RETRY_MS : HEARTBEAT_MS, signal);
     }
   }
 
-  #own(look: Look, signal: AbortSignal): void {
+  async #own(look: Look, signal: AbortSignal): Promise<void> {
     this.#gate.hold(look, logOf(this.#source).clusterId, signal);
+    await keepReplaced(this.#context, look, signal);
     this.#epoch = look.records[0]!.epoch;
     this.#behindSinceMs = Infinity;
     this.#otherCluster = '';

@@ -78,6 +78,10 @@ export class TimedStorage {
     );
   }
 
+  copy(from: string, to: string, signal: AbortSignal): Promise<void> {
+    return this.write(to, this.#storage.read(from, signal), signal, STALL_MS);
+  }
+
   /** Rejects unless a file that was written is listed under its name, and has the same bytes. */
   async checkRoundTrip(signal: AbortSignal): Promise<void> {
     const [name, bytes] = ['probe.bin', Buffer.from([0, 10, 13, 128, 255])];

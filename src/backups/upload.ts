@@ -1,10 +1,11 @@
 /** Streams a state into a file of the storage. */
-import { HoldfastError, MIB, yieldedText } from '../base/index.ts';
+import { HoldfastError, messageOf, MIB, yieldedText } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import { encodeBackup } from '../protocol/index.ts';
 import type { RegistryStateMachine } from '../registry/index.ts';
 import { yieldedName, yieldedOf } from './catalog.ts';
 import { dateOf, type BackupContext } from './context.ts';
+import { newestOwner, type Look } from './standing.ts';
 import { STALL_MS } from './timed-storage.ts';
 
 /** The longer an iteration of the event loop takes, the more chunks are made in each. */
@@ -74,4 +75,29 @@ export async function uploadYielded(
     environment.log('error', yieldedText(`${storage.address}/${name}`));
     return name;
   });
+}
+
+/**
+ * Keeps the newest backup from thinning if the owner has not begun with it, as after a person's
+ * restore. A failure is only logged, since a damaged file may be the reason for that restore.
+ */
+export async function keepReplaced(
+  { storage, environment }: BackupContext,
+  look: Look,
+  signal: AbortSignal,
+): Promise<void> {
+  const [owner, former] = [look.records[0]!, newestOwner(look)];
+  if (former === undefined || former.clusterId === owner.clusterId || owner.parent !== '') return;
+  const { name, index } = look.backups[0]!;
+  if (yieldedOf(look, former.clusterId).some((one) => one.index >= index)) return;
+  const kept = yieldedName(owner.epoch, former.clusterId, index);
+  const fact = `this cluster replaces the one that has saved ${name} in ${storage.address}`;
+  try {
+    await storage.copy(name, kept, signal);
+    environment.log('warn', `${fact}. That state is kept as ${kept}, until you delete it`);
+  } catch (error) {
+    signal.throwIfAborted();
+    const remedy = 'Copy it elsewhere if you need it, since old backups are deleted';
+    environment.log('error', `${fact}, and cannot keep that file: ${messageOf(error)}. ${remedy}`);
+  }
 }

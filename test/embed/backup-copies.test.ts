@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { catalogOf, type DirectoryStorage } from '../../src/backups/index.ts';
 import { FileLogStore, Holdfast, restoreBackup, type ServiceOptions } from '../../src/index.ts';
 import { freeRange } from '../support/ports.ts';
 import { site, until } from './backup-site.ts';
@@ -31,6 +32,15 @@ function programs(t: TestContext) {
     return Holdfast.service(name, { ...own.common, discover: 'local', data, ...more });
   };
   return { ...own, count, service };
+}
+
+/** Reads a key in the storage's only yielded file. */
+async function yieldedOrder(t: TestContext, storage: DirectoryStorage): Promise<unknown> {
+  const { yielded } = catalogOf(await storage.list());
+  assert.equal(yielded.length, 1);
+  const restore = join(storage.address, yielded[0]!.name);
+  await using node = programs(t).service('reader', 'a', { backups: undefined, restore });
+  return (await node.registry.get('order'))?.text();
 }
 
 const railway = (id: string) => ({
@@ -144,5 +154,54 @@ describe('a store with another origin', { concurrency: true }, () => {
     await old.stop();
     await using next = service('restoring', 'b', { backups: undefined, restore: common.backups });
     assert.equal((await next.registry.get('order'))?.text(), 'paid');
+  });
+});
+
+describe('what looks like an intended restore or move', { concurrency: true }, () => {
+  test('[AUTO-27] a restore over a stopped service keeps its last backup', async (t) => {
+    const { service, fixed, saved, storage, root, logs } = programs(t);
+    const source = service('stopped', 'a');
+    await source.start();
+    const { name } = await until('a backup', async () => (await saved())[0]);
+    await source.registry.put('order', 'paid');
+    await source.stop();
+    const store = new FileLogStore({ path: join(root, 'restored') });
+    const peers = { a: '127.0.0.1:0' };
+    await restoreBackup({ file: join(storage.address, name), store, id: 'a', peers });
+    await fixed({ store, clusterName: 'stopped', peers });
+    await logs(/replaces the one that has saved \S+-final.* kept as yielded-/);
+    assert.equal(await yieldedOrder(t, storage), 'paid');
+  });
+
+  test('[AUTO-27] a volume is emptied for another machine only once it is saved', async (t) => {
+    const { service, storage, logs } = programs(t);
+    for (const [folder, order] of Object.entries({ a: 'paid', b: 'a test' })) {
+      await using node = service('gap', folder);
+      await node.registry.put('order', order);
+    }
+    await using back = service('gap', 'a');
+    await back.start();
+    await logs(/Its state is saved as \S+yielded-.*The store is emptied/);
+    assert.equal(await yieldedOrder(t, storage), 'paid');
+  });
+
+  test('[AUTO-28] a start warns if a store with data makes it ignore `restore`', async (t) => {
+    const { service, common, lines, root } = programs(t);
+    const old = service('ignoring', 'a');
+    await old.registry.put('order', 'paid');
+    await old.stop();
+    const warnings = () => lines.filter((line) => /is ignored, since \S+ has data/.test(line));
+    const more = { backups: undefined, restore: common.backups };
+    const restored = service('ignoring', 'b', more);
+    await restored.start();
+    assert.deepEqual(warnings(), []);
+    const env = { HOLDFAST_DISCOVER: 'local', HOLDFAST_DATA: 'b', HOLDFAST_RESTORE: 'monday.hfb' };
+    const program = COUNT.replace('shop', 'ignoring');
+    const drill = await promisify(execFile)(process.execPath, ['-e', program], { cwd: root, env });
+    assert.match(drill.stderr, /is ignored, since \S+ has data/);
+    await restored.stop();
+    await using restarted = service('ignoring', 'b', more);
+    await restarted.start();
+    assert.equal(warnings().length, 1);
   });
 });

@@ -9,6 +9,7 @@ import { decide, type Candidate } from '../../src/backups/gate.ts';
 import { chooseOrigin, WITHOUT_PEERS } from '../../src/replica/index.ts';
 import { withSwitches, type Condition } from '../support/conditions.ts';
 import { ROWS } from './backup-gate-rows.ts';
+import { VOLUME_ROWS } from './backup-gate-volume-rows.ts';
 
 const NEWCOMER: Candidate = {
   ...WITHOUT_PEERS,
@@ -21,6 +22,7 @@ const NEWCOMER: Candidate = {
   mayTakeAnyRank: false,
   isPreview: false,
   copySign: undefined,
+  tenancy: 'unproved',
   mayYield: true,
   adopts: undefined,
   platform: '',
@@ -29,7 +31,7 @@ const NEWCOMER: Candidate = {
 
 /** Returns the rows for which this gate decides something else. */
 function wrongRows(gate: typeof decide): string[] {
-  return ROWS.flatMap(([name, look, own, expected]) => {
+  return [...ROWS, ...VOLUME_ROWS].flatMap(([name, look, own, expected]) => {
     const fields = Object.entries({ ...gate(look, { ...NEWCOMER, ...own }), successor: '' });
     const words = fields.flatMap(([key, value]) => (Object.is(value, true) ? key : value || []));
     return words.join(' ') === expected ? [] : `${name}: ${words.join(' ')}, not ${expected}`;

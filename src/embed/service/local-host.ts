@@ -136,13 +136,29 @@ async function openShared(
   const opened = await (backups
     ? openWithBackups(host, events, backups)
     : openSharedStore(host, events));
+  if (setup.restore !== undefined && !start.hasBegun) log.write('warn', ignoredRestore(path));
   if (events.isServer === true && running === undefined) {
-    stores.reportPendingMove();
-    if (readHolder(path)?.hasBackups === !hasBackups) log.write('warn', MIXED_BACKUPS);
+    reportDifferences(local);
     onAbort(events.signal, () => probes.abort());
     await serveProbes(local, probes.signal);
   }
   return opened;
+}
+
+/** Warns if the holder has another store or other backups than this process. */
+function reportDifferences({ path, setup, stores, log }: Local): void {
+  stores.reportPendingMove();
+  const lacksBackups = setup.backups === undefined;
+  if (readHolder(path)?.hasBackups === lacksBackups) log.write('warn', MIXED_BACKUPS);
+}
+
+/** It is no error, since a service may keep `restore` through its restarts. */
+function ignoredRestore(path: string): string {
+  const fact = `\`restore\` (HOLDFAST_RESTORE) is ignored, since ${path} has data already`;
+  const remedy =
+    'For a drill, stop it, and set HOLDFAST_DATA to an empty folder. If the restore is done, ' +
+    'remove `restore`';
+  return `${fact}. This process reads and changes those live data. ${remedy}`;
 }
 
 function dialer({ path, setup, client }: Local): SharedStoreHost['dial'] {

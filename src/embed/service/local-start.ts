@@ -34,6 +34,8 @@ interface LocalOptions extends StoreOwner {
 }
 
 export class LocalStart {
+  /** Whether this process has given an empty store its first state. */
+  hasBegun = false;
   readonly #options: LocalOptions;
   readonly #environment: Environment;
 
@@ -135,6 +137,7 @@ export class LocalStart {
     };
     const hasBackup = backups?.hasBackup === true;
     const origin = await writeOrigin({ ...facts, hasBackup }, writers, this.#environment);
+    this.hasBegun = true;
     if (origin === 'file') {
       this.#environment.log('warn', `${place} had no data, so it begins from the backup ${file}`);
     }
