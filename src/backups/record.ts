@@ -67,7 +67,8 @@ export function isOtherEnvironment(one: PlatformEnvironment, other: PlatformEnvi
 
 export function recordText(record: OwnerRecord): string {
   const unknown = record.platform === '' && { platform: undefined, environmentId: undefined };
-  return JSON.stringify({ ...record, epoch: undefined, ...unknown });
+  const holder = record.holder || undefined;
+  return JSON.stringify({ ...record, epoch: undefined, holder, ...unknown });
 }
 
 /** A damaged record counts as that of an unknown process. */

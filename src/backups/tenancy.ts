@@ -1,6 +1,6 @@
 /**
- * Tells the holder of a store on one machine from a process on a copy of that store. Both have the
- * owner's cluster and log. Only the copy sees another holder go on while it has its own store.
+ * Distinguishes the holder of a store on one machine from a process on a copy of that store. Both
+ * have the owner's cluster and log. Only the copy sees the former holder go on after its own start.
  */
 import { isHeldElsewhere, type Log, type Look } from './standing.ts';
 

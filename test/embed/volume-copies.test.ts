@@ -53,7 +53,7 @@ function volumes(t: TestContext) {
     await response();
     return { end, ask: (...message: string[]) => (child.send(message), response()) };
   };
-  /** Starts a service on `a`, and copies that volume to `b` once the backups have all its writes. */
+  /** Starts a service on `a`, and copies its volume to `b` once the backups have all its writes. */
   const startAndCopy = async (more = {}) => {
     const source = await start('a', more);
     await source.ask('price', '100');
@@ -99,8 +99,8 @@ describe('a store whose record comes from another directory', { concurrency: tru
     const source = await start('a', { HANGS: '1' });
     const holder = () =>
       JSON.parse(readFileSync(join(root, 'backups/owner-1.json'), 'utf8')).holder;
-    assert.notEqual(holder(), '');
+    assert.ok(holder());
     void source.end('SIGTERM');
-    await until('a heartbeat', () => holder() === '');
+    await until('a heartbeat', () => holder() === undefined);
   });
 });
