@@ -12,6 +12,9 @@ export interface LeadingNode {
 /** The term that the node leads, and what is left of its lease. */
 type OnChange = (term: number | undefined, leftMs: number) => void;
 
+/** Whether the program has asked for leaderships. A member would be part of a public type. */
+export let isRead: (leaderships: Leaderships) => boolean;
+
 /** The leaderships of one node. Each lasts as long as the node's lease does without a gap. */
 export class Leaderships {
   /** Whole terms, for effects. Those run at least once, and an abort would only repeat them. */
@@ -47,10 +50,8 @@ export class Leaderships {
     follower.changed(this.#led?.term, this.#led?.lease);
   }
 
-  /** Whether the program has asked for leaderships. A member would be part of a public type. */
-  static isRead(leaderships: Leaderships): boolean {
-    const follower = leaderships.#follower;
-    return leaderships.#isWatched || (follower !== undefined && Leaderships.isRead(follower));
+  static {
+    isRead = (one) => one.#isWatched || (one.#follower !== undefined && isRead(one.#follower));
   }
 
   /** Ends all iterations, once the node has stopped. */

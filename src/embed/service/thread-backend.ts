@@ -7,7 +7,7 @@ import type { ConnectSettings } from '../../client/values/settings.ts';
 import { NodeLogger } from '../../node/index.ts';
 import { printToStderr, processMemory } from '../../system/index.ts';
 import { useDnsServer } from '../../wire/index.ts';
-import { Leaderships } from '../leaderships.ts';
+import { isRead, Leaderships } from '../leaderships.ts';
 import type { ProgramReport } from '../program-thread.ts';
 import { plainMetrics } from '../thread/contract.ts';
 import { environmentWith } from '../thread/start-thread.ts';
@@ -53,7 +53,7 @@ export async function openInThread(
   const stalls = new ProgramStalls(new NodeLogger({ ...options, ...(log && { log }) }).warn);
   const link: BackendLink = new WorkerLink(environmentWith(worker, lines), lines, !!log, {
     report: () => programReport(stalls),
-    readsLeaderships: () => Leaderships.isRead(leading),
+    readsLeaderships: () => isRead(leading),
     print: printToStderr,
   });
   const started = await link.start(signal).catch((error: unknown) => {
