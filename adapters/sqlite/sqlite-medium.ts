@@ -13,6 +13,7 @@ import {
   makeDirectory,
   ScanPauses,
   SnapshotFiles,
+  startDiskThread,
   dataDirectoryError,
   realPathOf,
   writeFailure,
@@ -142,6 +143,7 @@ export class SqliteMedium implements BlockMedium {
 
   async open(identity: Uint8Array): Promise<readonly string[]> {
     const { path } = this.#options;
+    startDiskThread();
     checkStoreKind(path, this.kind);
     makeDirectory(dirname(path));
     await this.#takeLock();

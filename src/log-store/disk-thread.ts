@@ -1,8 +1,11 @@
-/** A thread that writes and syncs files. Unlike the thread pool, it can be waited for. */
+/**
+ * A thread that writes and syncs files. Unlike the thread pool, it has no other work, and it can be
+ * waited for. Writes reach it in shared memory: a message would add 0.03 ms to a write of 0.14 ms.
+ */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import type { MessagePort } from 'node:worker_threads';
 
-export interface DiskTask {
+export interface DiskWrite {
   readonly file: number;
   readonly bytes: Uint8Array;
   readonly at: number;
@@ -10,92 +13,135 @@ export interface DiskTask {
   readonly syncs: boolean;
 }
 
-/** The properties of the system's error, which a cloned `Error` would lose. */
-type Failure = { readonly message: string } | undefined;
+export type DiskCall =
+  | { readonly type: 'create' | 'syncNames'; readonly path: string }
+  | { readonly type: 'rename'; readonly path: string; readonly to: string };
 
-const BUSY = 0;
+/** The properties of the system's error, which a cloned `Error` would lose. */
+type Failure = { readonly message: string };
+
+/** The thread has not started yet, cannot start, or has ended. */
+const ABSENT = 0;
 const READY = 1;
+const BUSY = 2;
+/** A longer write goes in a message. Pages of this memory cost nothing until they are used. */
+const SHARED_BYTES = 2 * 1024 * 1024;
 
 /** The source is text, so that a program's bundle needs no second file. */
 const SOURCE = `
-const { fdatasyncSync, writeSync } = process.getBuiltinModule('node:fs');
-const { port, state } = process.getBuiltinModule('node:worker_threads').workerData;
-port.on('message', ({ file, bytes, at, syncs }) => {
-  let failure;
-  try {
-    for (let done = 0; done < bytes.length; ) {
-      done += writeSync(file, bytes, done, bytes.length - done, at + done);
+const fs = process.getBuiltinModule('node:fs');
+const { receiveMessageOnPort, workerData } = process.getBuiltinModule('node:worker_threads');
+const { port, state, numbers, shared } = workerData;
+const calls = {
+  write({ bytes = shared }) {
+    const [file, length, at, syncs] = numbers;
+    for (let done = 0; done < length; ) {
+      done += fs.writeSync(file, bytes, done, length - done, at + done);
     }
-    if (syncs) fdatasyncSync(file);
-  } catch (error) {
-    failure = { ...error, message: error.message };
-  }
-  port.postMessage(failure);
+    if (syncs) fs.fdatasyncSync(file);
+  },
+  create: ({ path }) => fs.closeSync(fs.openSync(path, 'w', 0o600)),
+  rename: ({ path, to }) => fs.renameSync(path, to),
+  syncNames({ path }) {
+    const directory = fs.openSync(path, 'r');
+    try {
+      fs.fsyncSync(directory);
+    } finally {
+      fs.closeSync(directory);
+    }
+  },
+};
+for (;;) {
   Atomics.store(state, 0, ${READY});
   Atomics.notify(state, 0);
-});
-Atomics.store(state, 0, ${READY});
+  while (Atomics.load(state, 0) === ${READY}) Atomics.wait(state, 0, ${READY});
+  const call = receiveMessageOnPort(port)?.message ?? { type: 'write' };
+  try {
+    calls[call.type](call);
+  } catch (error) {
+    port.postMessage({ ...error, message: error.message });
+  }
+}
 `;
+
+/** Node.js has had this function since release 16, but the types of ES2023 lack it. */
+const atomics = Atomics as unknown as {
+  waitAsync: (state: Int32Array, index: number, value: number) => { value: Promise<unknown> };
+};
 
 export class DiskThread {
   readonly #state = new Int32Array(new SharedArrayBuffer(4));
+  readonly #numbers = new Float64Array(new SharedArrayBuffer(32));
+  readonly #shared = new Uint8Array(new SharedArrayBuffer(SHARED_BYTES));
   readonly #port: MessagePort;
-  #settle: ((failure: Failure) => void) | undefined;
+  readonly #worker: Worker | undefined;
+  #hasTask = false;
 
   /** A thread that cannot start, as under `--permission`, never becomes ready. */
   constructor() {
     const { port1, port2: port } = new MessageChannel();
     this.#port = port1;
-    port1.on('message', (failure: Failure) => this.#finish(failure)).unref();
-    const workerData = { port, state: this.#state };
-    // The program's preloaded modules must not run again.
-    const options = { eval: true, execArgv: [], env: {}, workerData, transferList: [port] };
     try {
-      new Worker(SOURCE, options).on('error', (error: Error) => this.#failed(error)).unref();
-    } catch (error) {
-      this.#failed(error as Error);
+      this.#worker = new Worker(SOURCE, {
+        eval: true,
+        // The program's preloaded modules must not run again.
+        execArgv: [],
+        env: {},
+        workerData: { port, state: this.#state, numbers: this.#numbers, shared: this.#shared },
+        transferList: [port],
+      });
+    } catch {
+      return;
     }
+    this.#worker.on('error', () => this.#setState(ABSENT)).unref();
   }
 
   get hasTask(): boolean {
-    return this.#settle !== undefined;
+    return this.#hasTask;
   }
 
   get isReady(): boolean {
-    return !this.hasTask && Atomics.load(this.#state, 0) === READY;
+    return !this.#hasTask && Atomics.load(this.#state, 0) === READY;
   }
 
-  /** Blocks until the task is done, but at most for `waitMs`. The thread must be ready. */
-  run(task: DiskTask, waitMs: number): Promise<void> {
-    return new Promise((resolve, reject) => {
+  /** Blocks until the write is done, but at most for `waitMs`. The thread must be ready. */
+  write({ file, bytes, at, syncs }: DiskWrite, waitMs: number): Promise<void> {
+    this.#numbers.set([file, bytes.length, at, Number(syncs)]);
+    if (bytes.length <= SHARED_BYTES) {
+      this.#shared.set(bytes);
+    } else {
       // A view would be cloned with its whole buffer.
-      const bytes = new Uint8Array(task.bytes);
-      this.#settle = (failure) => {
-        if (failure === undefined) resolve();
-        else reject(Object.assign(new Error(failure.message), failure));
-      };
-      Atomics.store(this.#state, 0, BUSY);
-      this.#port.ref();
-      this.#port.postMessage({ ...task, bytes }, [bytes.buffer]);
-      Atomics.wait(this.#state, 0, BUSY, waitMs);
-      const response = receiveMessageOnPort(this.#port);
-      if (response !== undefined) this.#finish(response.message as Failure);
-    });
+      const copy = new Uint8Array(bytes);
+      this.#port.postMessage({ type: 'write', bytes: copy }, [copy.buffer]);
+    }
+    return this.#run(waitMs);
   }
 
-  /** Ends the thread, which must have no task. */
-  close(): void {
-    this.#port.close();
+  /** The thread must be ready. */
+  call(call: DiskCall): Promise<void> {
+    this.#port.postMessage(call);
+    return this.#run(0);
   }
 
-  #failed({ message }: Error): void {
-    Atomics.store(this.#state, 0, BUSY);
-    this.#finish({ message });
+  async #run(waitMs: number): Promise<void> {
+    this.#hasTask = true;
+    this.#setState(BUSY);
+    if (waitMs > 0) Atomics.wait(this.#state, 0, BUSY, waitMs);
+    // A pending `waitAsync` does not keep the process alive.
+    this.#worker?.ref();
+    // The notification of the previous task may arrive late, so a wakeup proves nothing.
+    while (Atomics.load(this.#state, 0) === BUSY) {
+      await atomics.waitAsync(this.#state, 0, BUSY).value;
+    }
+    this.#worker?.unref();
+    this.#hasTask = false;
+    if (Atomics.load(this.#state, 0) === ABSENT) throw new Error('the disk thread has ended');
+    const failure = receiveMessageOnPort(this.#port)?.message as Failure | undefined;
+    if (failure !== undefined) throw Object.assign(new Error(failure.message), failure);
   }
 
-  #finish(failure: Failure): void {
-    this.#port.unref();
-    this.#settle?.(failure);
-    this.#settle = undefined;
+  #setState(state: number): void {
+    Atomics.store(this.#state, 0, state);
+    Atomics.notify(this.#state, 0);
   }
 }

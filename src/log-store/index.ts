@@ -48,7 +48,7 @@ export {
 } from './store-directory.ts';
 export { checkStoreKind, storePath } from './data-directory.ts';
 export { realPathOf, setLocation } from './store-location.ts';
-export { LogWrites } from './log-writes.ts';
+export { LogWrites, startDiskThread } from './log-writes.ts';
 export { ScanPauses } from './scan-pauses.ts';
 export { contentOf } from './snapshot-content.ts';
 export { SnapshotFiles } from './snapshot-files.ts';

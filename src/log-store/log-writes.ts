@@ -1,106 +1,103 @@
 /**
- * Chooses the thread for the durable writes of one log. The thread pool reports a result in the
- * next iteration of the event loop. With iterations of 0.6 s, that made a follower's put take 4.5 s
- * instead of 3.2. So a busy process writes in a `DiskThread`, and waits for it briefly. So does one
- * whose own work fills the pool: behind 30 hashes of passwords, a put took 1.4 s.
+ * The disk calls that a durable write of a log waits for. They run in a `DiskThread`, since the
+ * program's own work may fill the thread pool: behind 30 hashes of passwords, a put took 1.4 s.
+ * The pool serves only while no such thread is ready.
  */
-import { fstat } from 'node:fs';
-import { performance } from 'node:perf_hooks';
+import { writeFile } from 'node:fs/promises';
+import { lacksDirectorySync } from '../base/index.ts';
 import { alarms, machineClock } from '../system/index.ts';
-import { DiskThread, type DiskTask } from './disk-thread.ts';
+import { rename } from '../system/rename.ts';
+import { syncNames } from '../system/sync-names.ts';
+import { DiskThread, type DiskWrite } from './disk-thread.ts';
 import { SYNCED_WRITES, syncFile, writeAll } from './synced-writes.ts';
 
-/** The process is busy once this many writes in a row took `LATE_MS`, and it hardly idled. */
-const LATE_WRITES = 2;
-const LATE_MS = 200;
-/** The thread ends after this time without a stall of the event loop. */
-const CALM_MS = 5_000;
-/** A write that takes this long is late. The pool is full if an empty task then waits too. */
-const QUEUED_MS = 50;
-/** Bursts recur, and the first write of each would wait again. */
-const POOL_CALM_MS = 24 * 3_600_000;
+/** Each takes 10 MiB. One log needs only one, since its writes never overlap. */
+const MAX_THREADS = 4;
+/** The process counts as busy for this time after a stall of its event loop. */
+const BUSY_MS = 5_000;
 /** A slow disk blocks the program for at most this share of the time, and this long at once. */
 const WAIT_SHARE = 0.1;
 const MAX_WAIT_MS = 50;
-const STDIN = 0;
 const NO_BYTES = new Uint8Array(0);
 
+/** All logs share the threads, which stay until the process ends. */
+const threads: DiskThread[] = [];
+
+/** If all threads have tasks, this starts another one for later calls. */
+function readyThread(): DiskThread | undefined {
+  const ready = threads.find(({ isReady }) => isReady);
+  if (threads.length < MAX_THREADS && threads.every(({ hasTask }) => hasTask)) {
+    threads.push(new DiskThread());
+  }
+  return ready;
+}
+
+/** A thread takes 40 ms to start, which a store can spend on opening its files. */
+export function startDiskThread(): void {
+  if (threads.length === 0) threads.push(new DiskThread());
+}
+
+export function createEmptyFile(path: string): Promise<void> {
+  return readyThread()?.call({ type: 'create', path }) ?? writeFile(path, '', { mode: 0o600 });
+}
+
+export function renameFile(path: string, to: string): Promise<void> {
+  // On Windows, `rename` waits while another program has the file open.
+  const inPool = (): Promise<void> => rename(path, to);
+  return readyThread()?.call({ type: 'rename', path, to }).catch(inPool) ?? inPool();
+}
+
+export async function syncFileNames(path: string): Promise<void> {
+  try {
+    await (readyThread()?.call({ type: 'syncNames', path }) ?? syncNames(path));
+  } catch (error) {
+    if (!lacksDirectorySync(error)) throw error;
+  }
+}
+
 export class LogWrites {
-  #lateWrites = 0;
-  #poolFullAtMs = -Infinity;
-  #thread: DiskThread | undefined;
+  #isWatchingStalls = false;
   /** The waits so far have used up the share of the time before this. */
   #spentUntilMs = -Infinity;
 
   /** Like `writeAll`, with a sync. */
   write(file: number, bytes: Uint8Array, at: number): Promise<void> {
-    return (
-      this.#inThread({ file, bytes, at, syncs: SYNCED_WRITES === 0 }) ??
-      this.#measure(writeAll(file, bytes, at, true))
-    );
+    const write = { file, bytes, at, syncs: SYNCED_WRITES === 0 };
+    return this.#inThread(write) ?? writeAll(file, bytes, at, true);
   }
 
   sync(file: number): Promise<void> {
-    const task = { file, bytes: NO_BYTES, at: 0, syncs: true };
-    return this.#inThread(task) ?? this.#measure(syncFile(file));
+    return this.#inThread({ file, bytes: NO_BYTES, at: 0, syncs: true }) ?? syncFile(file);
   }
 
-  #inThread(task: DiskTask): Promise<void> | undefined {
-    if (this.#thread?.isReady !== true) return undefined;
+  /**
+   * A busy process waits briefly for the result, which would otherwise arrive in the next iteration
+   * of its event loop. With iterations of 0.6 s, a follower's put then takes 3.2 s instead of 4.5.
+   */
+  #inThread(write: DiskWrite): Promise<void> | undefined {
+    this.#watchStalls();
+    const thread = readyThread();
+    if (thread === undefined || !isBusy()) return thread?.write(write, 0);
     const begunAtMs = machineClock.now();
     const sinceMs = Math.max(this.#spentUntilMs, begunAtMs - MAX_WAIT_MS / WAIT_SHARE);
     const waitMs = WAIT_SHARE * (begunAtMs - sinceMs);
-    const done = this.#thread.run(task, waitMs);
+    const done = thread.write(write, waitMs);
     this.#spentUntilMs = sinceMs + Math.min(waitMs, machineClock.now() - begunAtMs) / WAIT_SHARE;
     return done;
   }
 
-  async #measure(write: Promise<void>): Promise<void> {
-    const begunAtMs = machineClock.now();
-    const idleBeforeMs = performance.nodeTiming.idleTime;
-    const cancel = alarms.set(QUEUED_MS, () => this.#checkPool(), true);
-    try {
-      await write;
-    } finally {
-      cancel();
-    }
-    const tookMs = machineClock.now() - begunAtMs;
-    const idleMs = performance.nodeTiming.idleTime - idleBeforeMs;
-    this.#lateWrites = tookMs >= LATE_MS && idleMs < tookMs / 4 ? this.#lateWrites + 1 : 0;
-    if (this.#lateWrites >= LATE_WRITES) this.#startThread();
-  }
-
-  /** A slow disk gains nothing from the thread, so this times a task that needs no disk. */
-  #checkPool(): void {
-    const idleBeforeMs = performance.nodeTiming.idleTime;
-    const check = (): void => {
-      if (performance.nodeTiming.idleTime - idleBeforeMs < QUEUED_MS) return;
-      this.#poolFullAtMs = machineClock.now();
-      this.#startThread();
+  /** Stalls are measured only while an alarm is pending. */
+  #watchStalls(): void {
+    if (this.#isWatchingStalls) return;
+    this.#isWatchingStalls = true;
+    const renew = (): void => {
+      this.#isWatchingStalls = false;
+      if (isBusy()) this.#watchStalls();
     };
-    // The task may wait for seconds, and the next write should already have the thread.
-    const cancel = alarms.set(2 * QUEUED_MS, check, true);
-    fstat(STDIN, () => {
-      cancel();
-      check();
-    });
+    alarms.set(BUSY_MS, renew, true);
   }
+}
 
-  #startThread(): void {
-    if (this.#thread !== undefined) return;
-    this.#thread = new DiskThread();
-    this.#closeWhenCalm(this.#thread);
-  }
-
-  #closeWhenCalm(thread: DiskThread): void {
-    const sinceMs = machineClock.now();
-    const check = (): void => {
-      const isPoolInDoubt = machineClock.now() - this.#poolFullAtMs < POOL_CALM_MS;
-      if (thread.hasTask || isPoolInDoubt || alarms.stallSince(sinceMs) > 0)
-        return this.#closeWhenCalm(thread);
-      thread.close();
-      this.#thread = undefined;
-    };
-    alarms.set(CALM_MS, check, true);
-  }
+function isBusy(): boolean {
+  return alarms.stallSince(machineClock.now() - BUSY_MS) > 0;
 }

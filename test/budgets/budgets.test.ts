@@ -25,7 +25,7 @@ const BUDGETS = {
   'put, one of three callers lags': { calls: 2350, messages: 1.33, syncs: 1, bytes: 945 },
   'put, steady overwriting': { calls: 1200, messages: 0.04, syncs: 0.033, bytes: 1870 },
   'put, overwriting 2 MiB': { calls: 1170, messages: 0.04, syncs: 0.03, bytes: 6250 },
-  'entry in the file store, alone': { calls: 98, syncs: 1, writes: 2, bytes: 393 },
+  'entry in the file store, alone': { calls: 94, syncs: 1, writes: 2, bytes: 393 },
   'entry in the file store, in a batch': { calls: 18.2, syncs: 0.05, writes: 0.1, bytes: 814 },
   'round trip over TCP, alone': { calls: 288, writes: 2, bytes: 624 },
   'round trip over TCP, in a batch': { calls: 229, writes: 0.1, bytes: 624 },

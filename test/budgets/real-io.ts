@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DiskThread } from '../../src/log-store/disk-thread.ts';
 import { FileLogStore } from '../../src/log-store/index.ts';
 import type { Entry, LogIndex, Term } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
@@ -42,6 +43,8 @@ function entryAt(index: number): Entry {
 }
 
 export async function measureFileStore(measure: Measure): Promise<void> {
+  // Only writes in the thread pool pass the counted functions of `fs`.
+  Object.defineProperty(DiskThread.prototype, 'isReady', { get: () => false });
   await countFiles();
   const path = mkdtempSync(join(tmpdir(), 'holdfast-budgets-'));
   const store = new FileLogStore({ path });

@@ -15,6 +15,7 @@ import {
   index,
   snapshotMeta,
 } from '../../src/log-store/conformance/rig.ts';
+import { DiskThread } from '../../src/log-store/disk-thread.ts';
 import { createSqlite } from './stores.ts';
 import { withRig } from './with-rig.ts';
 
@@ -22,6 +23,8 @@ const ADAPTER = new URL('../../adapters/sqlite/index.js', import.meta.url).href;
 
 /** Makes file syncs fail with this code, until the returned function is called. */
 function failSyncs(t: TestContext, code: string): () => void {
+  // A disk thread would miss the mock.
+  t.mock.getter(DiskThread.prototype, 'isReady', () => false);
   const error = Object.assign(new Error(code), { code });
   const mocks = [
     t.mock.method(fs, 'fdatasync', (_: number, done: (error: Error) => void) => done(error)),

@@ -15,6 +15,7 @@ import {
   index,
   snapshotMeta,
 } from '../../src/log-store/conformance/rig.ts';
+import { DiskThread } from '../../src/log-store/disk-thread.ts';
 import { createFile, createSmallSegments } from './stores.ts';
 import { withRig } from './with-rig.ts';
 
@@ -173,6 +174,11 @@ test('[LOG-506] file: of very many files that are no longer needed, 16 are kept'
     await assertLog(again, entries(1501, 1502));
   }));
 
+/** A disk thread would miss a mock of `fs`. */
+function writeInPool(t: TestContext): void {
+  t.mock.getter(DiskThread.prototype, 'isReady', () => false);
+}
+
 /** Makes the syncs of writes fail with this code, until the returned function is called. */
 function failSyncs(t: TestContext, code: string): () => void {
   const error = Object.assign(new Error(code), { code });
@@ -191,6 +197,7 @@ function failSyncs(t: TestContext, code: string): () => void {
 }
 
 test('[LOG-507] file: after a failed sync, opening writes the last frame again', async (t) => {
+  writeInPool(t);
   await withRig(createFile, async (rig, directory) => {
     const store = await rig.open(directory);
     await writeOneByOne(store, 1, 3);
@@ -215,6 +222,7 @@ test('[LOG-507] file: after a failed sync, opening writes the last frame again',
 });
 
 test('[LOG-507] file: opening on a disk that is full or broken says so', async (t) => {
+  writeInPool(t);
   await withRig(createFile, async (rig, directory) => {
     const store = await rig.open(directory);
     await writeOneByOne(store, 1, 3);

@@ -9,6 +9,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
 import { createInterface } from 'node:readline';
+import { DiskThread } from '../../src/log-store/disk-thread.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 
 const [exportName = '', directory = ''] = process.argv.slice(2);
@@ -31,6 +32,8 @@ files.write = (...rest) => {
   console.log('writing');
   setTimeout(() => write(...rest), waitMs);
 };
+// A disk thread would miss that delay.
+Object.defineProperty(DiskThread.prototype, 'isReady', { get: () => false });
 const server = net.Server.prototype as unknown as {
   listen: (options: { path: string }) => unknown;
 };

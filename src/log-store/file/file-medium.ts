@@ -11,6 +11,7 @@ import { syncNames } from '../../system/sync-names.ts';
 import { makeDirectory, dataDirectoryError } from '../directory.ts';
 import { corruptDataError, readFailure, writeFailure } from '../errors.ts';
 import { lockPath, type PathLock } from '../lock/path-lock.ts';
+import { startDiskThread } from '../log-writes.ts';
 import { ReadBuffer } from '../read-buffer.ts';
 import { ScanPauses } from '../scan-pauses.ts';
 import { SnapshotFiles } from '../snapshot-files.ts';
@@ -94,6 +95,7 @@ export class FileMedium implements BlockMedium {
   }
 
   async open(identity: Uint8Array): Promise<readonly string[]> {
+    startDiskThread();
     if (directoryState(this.#path, LAYOUT) === 'absent') makeDirectory(this.#path);
     await this.#takeLock();
     this.#hasFailed = false;
@@ -173,6 +175,7 @@ export class FileMedium implements BlockMedium {
     const last = newest.segment.number;
     const oldest = newest.frames.at(-1)?.oldestSegment ?? last;
     const present = new Set(this.#files.numbers());
+    const pauses = new ScanPauses();
     this.#segments = [newest.segment];
     /**
      * The last frame of the previous segment. It is replayed only if the next segment does not
@@ -188,8 +191,8 @@ export class FileMedium implements BlockMedium {
         finish();
         throw this.#damaged(`segment ${number} is missing`);
       }
-      const { segment, frames, isDamaged } =
-        number === last ? newest : await this.#read(number, buffer);
+      const { segment, frames, isDamaged } = number === last ? newest : this.#read(number, buffer);
+      await pauses.after(segment.end);
       const first = frames[0]?.number;
       // Skip an empty segment, which a former owner may have started. If frames were lost instead,
       // the next segment shows a gap in the frame numbers.
@@ -213,8 +216,8 @@ export class FileMedium implements BlockMedium {
     for (const number of present) if (number < oldest) await this.#files.release(number);
   }
 
-  async #read(number: number, buffer: ReadBuffer): Promise<SegmentFrames> {
-    const segment = await this.#files.open(number);
+  #read(number: number, buffer: ReadBuffer): SegmentFrames {
+    const segment = this.#files.open(number);
     this.#segments.splice(-1, 0, segment);
     return readSegment(segment, false, buffer);
   }

@@ -52,7 +52,7 @@ export async function findNewest(
   buffer: ReadBuffer,
 ): Promise<SegmentFrames | undefined> {
   for (const number of files.numbers().toReversed()) {
-    const segment = await files.open(number);
+    const segment = files.open(number);
     let isEmpty = true;
     try {
       const found = readSegment(segment, true, buffer);

@@ -1,12 +1,10 @@
 /** The segment files of the file store's journal, each named by its segment number. */
-import { constants, fstatSync, readdirSync, readSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { close, constants, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncNames } from '../../system/sync-names.ts';
-import { rename } from '../../system/rename.ts';
+import { promisify } from 'node:util';
 import { isFull } from '../errors.ts';
-import { LogWrites } from '../log-writes.ts';
+import { createEmptyFile, LogWrites, renameFile, syncFileNames } from '../log-writes.ts';
 import type { ReadBuffer } from '../read-buffer.ts';
 import { SYNCED_WRITES, writeAll } from '../synced-writes.ts';
 
@@ -27,11 +25,12 @@ const MAX_AHEAD_BYTES = 1024 * 1024;
  * time than it saves.
  */
 const MAX_PREPARED_BYTES = 64 * 1024;
+const CLOSED = -1;
 
 /** An open segment. */
 export class Segment {
   readonly number: number;
-  readonly #handle: FileHandle;
+  #file: number;
   /** Undefined if the store does not sync. */
   readonly #writes: LogWrites | undefined;
   /** The length of the file. */
@@ -41,11 +40,11 @@ export class Segment {
   /** The number of blocks in this segment that no commit has removed yet. */
   blocks = 0;
 
-  constructor(number: number, handle: FileHandle, writes: LogWrites | undefined) {
+  constructor(number: number, file: number, writes: LogWrites | undefined) {
     this.number = number;
-    this.#handle = handle;
+    this.#file = file;
     this.#writes = writes;
-    this.#length = fstatSync(handle.fd).size;
+    this.#length = fstatSync(file).size;
   }
 
   /** Reads `length` bytes from `at`, or fewer at the end of the file. */
@@ -65,7 +64,7 @@ export class Segment {
     const { length } = bytes;
     let done = 0;
     while (done < length) {
-      const count = readSync(this.#handle.fd, bytes, done, length - done, at + done);
+      const count = readSync(this.#file, bytes, done, length - done, at + done);
       if (count === 0) return bytes.subarray(0, done);
       done += count;
     }
@@ -104,12 +103,14 @@ export class Segment {
   }
 
   #writeAll(bytes: Buffer, at: number): Promise<void> {
-    const { fd } = this.#handle;
-    return this.#writes?.write(fd, bytes, at) ?? writeAll(fd, bytes, at, false);
+    return this.#writes?.write(this.#file, bytes, at) ?? writeAll(this.#file, bytes, at, false);
   }
 
   async close(): Promise<void> {
-    await this.#handle.close();
+    const file = this.#file;
+    // The system may give the same number to another file.
+    this.#file = CLOSED;
+    if (file !== CLOSED) await promisify(close)(file);
   }
 }
 
@@ -139,14 +140,9 @@ export class SegmentFiles {
     return names.map((name) => Number.parseInt(name, 10)).toSorted((a, b) => a - b);
   }
 
-  async open(number: number): Promise<Segment> {
-    return this.#segment(number, 0);
-  }
-
-  async #segment(number: number, creation: number): Promise<Segment> {
+  open(number: number, creation = 0): Segment {
     const flags = constants.O_RDWR | (this.#writes ? SYNCED_WRITES : 0) | creation;
-    const handle = await open(this.#path(number), flags, 0o600);
-    return new Segment(number, handle, this.#writes);
+    return new Segment(number, openSync(this.#path(number), flags, 0o600), this.#writes);
   }
 
   /**
@@ -155,24 +151,22 @@ export class SegmentFiles {
    */
   async create(number: number): Promise<Segment> {
     const spare = this.#spares.pop();
-    if (spare !== undefined) await rename(this.#path(spare), this.#path(number));
-    const creation = spare === undefined ? constants.O_CREAT | constants.O_TRUNC : 0;
-    return this.#withSyncedName(await this.#segment(number, creation));
+    const path = this.#path(number);
+    await (spare === undefined ? createEmptyFile(path) : renameFile(this.#path(spare), path));
+    // The file's name is now cached, so opening it does not wait for the disk.
+    return this.#withSyncedName(this.open(number));
   }
 
   /** Creates an empty segment in a file that no other process has open. */
   async createExclusive(number: number): Promise<Segment> {
     await rm(this.#path(number), { force: true });
-    return this.#withSyncedName(await this.#segment(number, constants.O_CREAT | constants.O_EXCL));
+    return this.#withSyncedName(this.open(number, constants.O_CREAT | constants.O_EXCL));
   }
 
-  /**
-   * Syncs the directory, so that the new segment's name is durable. Closes the segment on failure,
-   * since newer Node.js ends a process that leaks a file handle.
-   */
+  /** Syncs the directory, so that the new segment's name is durable. Closes it on failure. */
   async #withSyncedName(segment: Segment): Promise<Segment> {
     try {
-      await syncNames(this.#directory);
+      await syncFileNames(this.#directory);
       return segment;
     } catch (error) {
       await segment.close();
