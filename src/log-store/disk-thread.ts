@@ -119,7 +119,7 @@ export class DiskThread {
 
   /** The thread must be ready. */
   call(call: DiskCall): Promise<void> {
-    this.#port.postMessage(call);
+    this.#port.postMessage(call, []);
     return this.#run(0);
   }
 

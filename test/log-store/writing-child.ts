@@ -12,10 +12,11 @@ import threads from 'node:worker_threads';
 import { chunksOf, entries, index, snapshotMeta } from '../../src/log-store/conformance/rig.ts';
 import { DiskThread } from '../../src/log-store/disk-thread.ts';
 import { until } from '../support/until.ts';
-import * as stores from './stores.ts';
+import { createSmallSegments, createSqlite } from './stores.ts';
 
-const [directory = '', name = '', mode] = process.argv.slice(2);
-const store = stores[name as 'createSqlite'](join(directory, 'store'));
+const [directory = '', name, mode] = process.argv.slice(2);
+const create = name === 'createSqlite' ? createSqlite : createSmallSegments;
+const store = create(join(directory, 'store'));
 let last = 0;
 
 async function write(): Promise<void> {
