@@ -113,7 +113,10 @@ function bundle(release: Release, directory: string): void {
  * need packages that this checkout may no longer have.
  */
 export function compileWithKit(release: Release, directory: string): void {
-  compileProjects(directory, checkOut(release, directory), ['src/cli', 'jepsen-lite/report/page']);
+  const hasOwn = checkOut(release, directory);
+  const projects = ['src/cli', 'jepsen-lite/report/page'];
+  if (existsSync(join(directory, 'adapters/express'))) projects.push('adapters/express');
+  compileProjects(directory, hasOwn, projects);
 }
 
 function compile(release: Release, directory: string): void {
