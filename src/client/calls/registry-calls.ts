@@ -403,7 +403,7 @@ export class RegistryCalls {
     query: RegistryQuery,
     consistency: Consistency,
     deadline: CallDeadline,
-    read: (result: QueryResult) => T,
+    read: (result: QueryResult) => T | Promise<T>,
     minRevision?: number,
   ): Promise<T> {
     const responded = new Promise<T>((resolve, reject) => {

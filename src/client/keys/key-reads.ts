@@ -47,15 +47,36 @@ export function getLatest(
   deadline: CallDeadline,
 ): Promise<RegistryRecord | undefined> {
   const { seenRevision } = calls;
-  const result = calls.direct(consistency, seenRevision, deadline.signal)?.get(key, consistency);
+  const direct = calls.direct(consistency, seenRevision, deadline.signal);
+  const result = direct?.get(key, consistency);
   if (consistency === 'local' && (result === undefined || result.revision < seenRevision)) {
-    return readLocally(calls, { type: 'get', key }, deadline).then(foundRecord);
+    return getLocally(calls, key, deadline, direct !== undefined);
   }
   if (result === undefined) {
     return calls.queryFor({ type: 'get', key }, consistency, deadline, foundRecord, seenRevision);
   }
   calls.noteRevision(result.revision);
   return Promise.resolve(foundRecord(result));
+}
+
+/**
+ * The own node declines most direct reads of a burst, and then gets requests. Those rarely lag, and
+ * `readLocally` would halve their rate.
+ */
+function getLocally(
+  calls: RegistryCalls,
+  key: ByteString,
+  deadline: CallDeadline,
+  hasOwnNode: boolean,
+): Promise<RegistryRecord | undefined> {
+  const query = { type: 'get', key } as const;
+  if (!hasOwnNode) return readLocally(calls, query, deadline).then(foundRecord);
+  const { seenRevision } = calls;
+  const read = (result: QueryResult) =>
+    resultOf(result, 'get').revision >= seenRevision
+      ? foundRecord(result)
+      : readLocally(calls, query, deadline).then(foundRecord);
+  return calls.queryFor(query, 'local', deadline, read, seenRevision);
 }
 
 /** A direct result stays encoded: its records must outlast the wait for further pages. */

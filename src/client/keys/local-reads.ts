@@ -3,11 +3,11 @@
  * client has seen, although the serving node may lag, as after a failover.
  */
 import { HoldfastError } from '../../base/index.ts';
-import type { DirectReads } from '../../protocol/index.ts';
 import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
+import { Alarm, Deadlines } from '../time/deadlines.ts';
 
 /** While a request is pending, the node in this process is checked at this interval. */
 const OWN_NODE_EVERY_MS = 50;
@@ -25,6 +25,7 @@ interface Lag {
 }
 
 const lags = new WeakMap<RegistryCalls, Lag>();
+const ownNodeChecks = new WeakMap<RegistryCalls, Deadlines<Alarm>>();
 
 export async function readLocally(
   calls: RegistryCalls,
@@ -52,36 +53,53 @@ function revisionOf(result: QueryResult): number {
 }
 
 /** The request may go to a leader that falls silent, while the own node becomes able to serve. */
-async function firstResult(
+function firstResult(
   calls: RegistryCalls,
   query: KeyQuery,
   deadline: CallDeadline,
   minRevision: number,
 ): Promise<QueryResult> {
-  const ownNode = (): DirectReads | undefined =>
-    calls.direct('local', minRevision, deadline.signal);
-  const send = (): Promise<QueryResult> =>
-    calls.queryFor(query, 'local', deadline, (result) => result, minRevision);
-  const readFrom = async (own: DirectReads): Promise<QueryResult> => {
-    // A node that declines a direct read, as when a tick is due, gets the request.
-    const payload = own.query(encodeQuery(query), 'local');
-    return payload === undefined ? await send() : calls.read(payload);
+  const readOwn = (): QueryResult | undefined => {
+    const own = calls.direct('local', minRevision, deadline.signal);
+    const payload = own?.query(encodeQuery(query), 'local');
+    return payload && calls.read(payload);
   };
-  const atOnce = ownNode();
-  if (atOnce !== undefined) return await readFrom(atOnce);
-  let cancel: (() => void) | undefined;
-  const poll = (resolve: (own: DirectReads) => void): void => {
-    cancel = calls.environment.setTimer(OWN_NODE_EVERY_MS, () => {
-      const own = ownNode();
-      if (own === undefined) poll(resolve);
-      else resolve(own);
-    });
-  };
-  try {
-    return await Promise.race([send(), new Promise(poll).then(readFrom)]);
-  } finally {
-    cancel?.();
-  }
+  const atOnce = readOwn();
+  if (atOnce !== undefined) return Promise.resolve(atOnce);
+  const checks = checksOf(calls);
+  return new Promise((resolve, reject) => {
+    let check: Alarm;
+    const checkLater = (): void => {
+      check = new Alarm(calls.environment.now() + OWN_NODE_EVERY_MS, () => {
+        try {
+          const result = readOwn();
+          if (result === undefined) checkLater();
+          else resolve(result);
+        } catch (error) {
+          reject(error);
+        }
+      });
+      checks.add(check);
+    };
+    const stopChecks = (): void => {
+      checks.delete(check);
+      if (checks.size === 0) checks.disarm();
+    };
+    checkLater();
+    calls
+      .queryFor(query, 'local', deadline, resolve, minRevision)
+      .then(stopChecks, (error: unknown) => {
+        stopChecks();
+        reject(error);
+      });
+  });
+}
+
+/** A timer for each read would halve the rate of 1,000 reads in flight. */
+function checksOf(calls: RegistryCalls): Deadlines<Alarm> {
+  let checks = ownNodeChecks.get(calls);
+  if (checks === undefined) ownNodeChecks.set(calls, (checks = new Deadlines(calls.environment)));
+  return checks;
 }
 
 /**
