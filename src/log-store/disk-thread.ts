@@ -81,6 +81,8 @@ export class DiskThread {
   constructor() {
     const { port1, port2: port } = new MessageChannel();
     this.#port = port1;
+    // Deno's threads do not share their file descriptors.
+    if ('deno' in process.versions) return;
     try {
       this.#worker = new Worker(SOURCE, {
         eval: true,
