@@ -26,7 +26,7 @@ const MAX_IN_FLIGHT_SHARE = 0.65;
 /** A longer timeout gets no larger window, since that would delay the calls of others. */
 const USUAL_TIMEOUT_MS = 5_000;
 /** How many iterations of a busy process's event loop a response takes. */
-const RESPONSE_ITERATIONS = 6;
+const FLIGHT_ITERATIONS = 6;
 /** A rate is measured over at least this time, and this many calls. */
 const PERIOD_MS = 500;
 const PERIOD_CALLS = 16;
@@ -194,7 +194,7 @@ export class CallWindow {
     const { min, max } = this.#sizes;
     const perMs = Math.max(rate.perMs, this.#lastRate.perMs);
     const limitMs = Math.min(timeoutMs, USUAL_TIMEOUT_MS);
-    const busyMs = RESPONSE_ITERATIONS * (this.#environment.iterationMs?.() ?? 0);
+    const busyMs = FLIGHT_ITERATIONS * (this.#environment.iterationMs?.() ?? 0);
     const queueShare = this.#period?.queueShare ?? QUEUE_SHARE;
     const wantedMs = Math.max(this.#unqueuedMs, busyMs) + queueShare * limitMs;
     const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * limitMs);
