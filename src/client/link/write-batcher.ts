@@ -113,12 +113,7 @@ export class WriteBatcher {
   add(call: BatchableCall, outcome: CallOutcome): void {
     const first = this.#waiting[0]?.call;
     const bytes = this.#waitingBytes + call.request.command.length;
-    const fits =
-      first === undefined ||
-      (bytes <= MAX_REQUEST_BYTES &&
-        Math.abs(call.timeoutMs - first.timeoutMs) < SAME_TIMEOUT_MS &&
-        (call.deadline?.maxTimeoutMs === undefined) ===
-          (first.deadline?.maxTimeoutMs === undefined));
+    const fits = first === undefined || (bytes <= MAX_REQUEST_BYTES && endsAlike(call, first));
     if (!fits) this.flush();
     this.#waiting.push(new Part(call, outcome));
     this.#waitingBytes += call.request.command.length;
@@ -224,6 +219,14 @@ export class WriteBatcher {
       this.#send(shortened(batch[i]!.call, tookMs), afterAttempt(outcome));
     });
   }
+}
+
+/** A batch has one deadline, so its writes need one timeout, which grows for all or none. */
+function endsAlike(one: LinkCall, other: LinkCall): boolean {
+  const isFixed = one.deadline?.maxTimeoutMs === undefined;
+  const isOtherFixed = other.deadline?.maxTimeoutMs === undefined;
+  const gapMs = Math.abs(one.timeoutMs - other.timeoutMs);
+  return gapMs < SAME_TIMEOUT_MS && isFixed === isOtherFixed;
 }
 
 function requestFor(batch: readonly Part[]): LinkRequest {
