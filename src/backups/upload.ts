@@ -86,7 +86,8 @@ export async function keepReplaced(
   look: Look,
   signal: AbortSignal,
 ): Promise<void> {
-  const [owner, former] = [look.records[0]!, newestOwner(look)];
+  const owner = look.records[0]!;
+  const former = newestOwner(look);
   if (former === undefined || former.clusterId === owner.clusterId || owner.parent !== '') return;
   const { name, index } = look.backups[0]!;
   if (yieldedOf(look, former.clusterId).some((one) => one.index >= index)) return;
