@@ -3,6 +3,7 @@
  * client has seen, although the serving node may lag, as after a failover.
  */
 import { HoldfastError } from '../../base/index.ts';
+import type { DirectReads } from '../../protocol/index.ts';
 import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
@@ -59,25 +60,23 @@ function firstResult(
   deadline: CallDeadline,
   minRevision: number,
 ): Promise<QueryResult> {
-  const readOwn = (): QueryResult | undefined => {
-    const own = calls.direct('local', minRevision, deadline.signal);
-    const payload = own?.query(encodeQuery(query), 'local');
-    return payload && calls.read(payload);
+  const send = (): Promise<QueryResult> =>
+    calls.queryFor(query, 'local', deadline, (result) => result, minRevision);
+  const readFrom = async (own: DirectReads): Promise<QueryResult> => {
+    // A node that declines a direct read, as when a tick is due, gets the request.
+    const payload = own.query(encodeQuery(query), 'local');
+    return payload === undefined ? await send() : calls.read(payload);
   };
-  const atOnce = readOwn();
-  if (atOnce !== undefined) return Promise.resolve(atOnce);
+  const atOnce = calls.direct('local', minRevision, deadline.signal);
+  if (atOnce !== undefined) return readFrom(atOnce);
   const checks = checksOf(calls);
   return new Promise((resolve, reject) => {
     let check: Alarm;
     const checkLater = (): void => {
       check = new Alarm(calls.environment.now() + OWN_NODE_EVERY_MS, () => {
-        try {
-          const result = readOwn();
-          if (result === undefined) checkLater();
-          else resolve(result);
-        } catch (error) {
-          reject(error);
-        }
+        const own = calls.direct('local', minRevision, deadline.signal);
+        if (own === undefined) checkLater();
+        else readFrom(own).then(resolve, reject);
       });
       checks.add(check);
     };
@@ -86,12 +85,7 @@ function firstResult(
       if (checks.size === 0) checks.disarm();
     };
     checkLater();
-    calls
-      .queryFor(query, 'local', deadline, resolve, minRevision)
-      .then(stopChecks, (error: unknown) => {
-        stopChecks();
-        reject(error);
-      });
+    void send().then(resolve, reject).then(stopChecks);
   });
 }
 
