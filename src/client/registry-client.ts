@@ -122,8 +122,8 @@ export class RegistryClient implements Registry {
     this.candidates = new Candidates(this.#calls);
     this.#lockCalls = new LockCalls(calls);
     this.#commit = commitThrough(calls, this.#lockCalls.fences);
-    this.#updates = new Updates(calls, this.#commit, (name, waitMs) =>
-      this.#lockCalls.takeTurn(name, waitMs),
+    this.#updates = new Updates(calls, this.#commit, (name, waitMs, ttlMs) =>
+      this.#lockCalls.takeTurn(name, waitMs, ttlMs),
     );
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);

@@ -133,6 +133,47 @@ test('[API-1004] a slow client gets its turns beside quick ones, and no lock rem
   assert.deepEqual(await run(registry.lockQueue('n (update)')), []);
 });
 
+test('[API-1004] clients take turns although each round trip takes seconds', async () => {
+  const { another, cluster, run, time } = raisedHarness({ silenceMs: 10_000 });
+  const clients = [another(), another(), another()];
+  await run(Promise.all(clients.map((client) => client.put('n', '0'))));
+  cluster.latencyMs = () => 1_100;
+  const loops = clients.map(async (client) => {
+    let count = 0;
+    for (; time.now() < 90_000; count++) await client.update('n', addOne, { timeout: '40s' });
+    return count;
+  });
+  const all = Promise.all(loops);
+  await time.advance(130_000);
+  const counts = await run(all);
+  assert.ok(Math.min(...counts) >= Math.max(...counts) / 2, counts.join());
+});
+
+test('[API-1004] an update whose race was slow takes a turn after its first loss', async () => {
+  const { registry, cluster, run, time } = raisedHarness();
+  const updated = registry.update('n', async (record) => {
+    await new Promise<void>((resolve) => time.setTimer(600, resolve));
+    if (record === undefined) await registry.put('n', '1');
+    return addOne(record);
+  });
+  assert.equal((await run(updated)).text(), '2');
+  assert.equal(cluster.count('lock'), 1);
+});
+
+test('[API-1004] a client that waited in vain takes turns again with the next holder', async () => {
+  const { registry, another, run, time } = raisedHarness();
+  const hung = await run(another().acquire('n (update)'));
+  for (let i = 0; i < 3; i++) await run(registry.update('n', addOne));
+  await run(hung.unlock());
+  const next = await run(another().acquire('n (update)'));
+  await run(registry.update('n', addOne));
+  const waiting = registry.update('n', addOne);
+  await time.advance(500);
+  assert.equal((await run(registry.get('n')))?.text(), '4');
+  await run(next.unlock());
+  assert.equal((await run(waiting)).text(), '5');
+});
+
 test('[API-1004] a burst of conflicts on many keys takes few turns', async () => {
   const { another, cluster, run } = raisedHarness();
   const burst = (client = another()) =>

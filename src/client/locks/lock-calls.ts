@@ -35,7 +35,6 @@ const RELEASE_MS = 500;
 const BLOCKING_MS = 20;
 /** How long `close` waits for the cluster to release locks. The others are left to expire. */
 const RELEASES_MS = 1_000;
-const TURN_TTL_MS = 2_000;
 
 /**
  * Implements the lock methods of `Registry`. It chooses the session of each hold, runs the
@@ -281,9 +280,9 @@ export class LockCalls {
     );
   }
 
-  /** Takes the lock by which updates take turns. Its TTL bounds the wait for a dead holder. */
-  takeTurn(name: ByteString, wait: number): Promise<Hold> {
-    const request = lockRequest({ wait, timeout: wait, ttl: TURN_TTL_MS });
+  /** Takes the lock by which updates take turns. */
+  takeTurn(name: ByteString, wait: number, ttl: number): Promise<Hold> {
+    const request = lockRequest({ wait, timeout: wait, ttl });
     return this.hold(name, 'acquire', { ...request, isCandidate: true });
   }
 

@@ -140,9 +140,9 @@ export function rereadOperation(key: Key): Operation<RegistryRecord | undefined>
   });
 }
 
-/** Builds a read of whether a lock is held. */
-export function isLockedOperation(name: ByteString): Operation<boolean> {
-  return operation({ type: 'get', key: name }, (result) => viewIn(result).lock !== undefined);
+/** Builds a read of the token of a lock's holder. */
+export function holderOperation(name: ByteString): Operation<number | undefined> {
+  return operation({ type: 'get', key: name }, (result) => viewIn(result).lock?.token);
 }
 
 /** Builds an increment. It needs no new level, also with a TTL. */

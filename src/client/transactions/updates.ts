@@ -14,14 +14,9 @@ import { checkChange } from '../values/arguments.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import { ttlOf } from '../values/settings.ts';
 import { compare } from './compares.ts';
-import {
-  isLockedOperation,
-  putOperation,
-  replaceOperation,
-  rereadOperation,
-} from './operations.ts';
+import { holderOperation, putOperation, replaceOperation, rereadOperation } from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
-import { UpdateTurns, type TakeLock } from './update-turns.ts';
+import { UpdateTurns, type Holder, type TakeLock } from './update-turns.ts';
 
 type Found = RegistryRecord | undefined;
 type Next = Value | object | undefined;
@@ -138,22 +133,25 @@ export class Updates {
 
   async #run(update: Update): Promise<Found> {
     const { environment } = this.#calls;
-    const { name, end } = update;
-    for (let rounds = 0; ; rounds++) {
+    const { name, end, deadline } = update;
+    const leftMs = (): number => deadline.deadlineMs - environment.now();
+    let record: Found;
+    for (let losses = 0; ; losses++) {
       end.throwIfEnded();
-      if (this.#turns.begin(name)) {
+      const takesTurn = this.#turns.begin(name);
+      if (takesTurn) {
         update.waitsFor = 'backoff';
-        const leftMs = update.deadline.deadlineMs - environment.now();
-        await end.race(this.#turns.take(name, leftMs, () => end.error === undefined));
+        await end.race(this.#turns.take(name, leftMs(), () => end.error === undefined));
+      } else if (losses > 1) {
+        const delayMs = jitteredBackoffMs(BACKOFF, losses - 2, environment.random());
+        await pause(delayMs, environment, end.signal);
       }
-      let attempt = await this.#attempt(update, await this.#read(update));
-      // Most conflicts are brief, and the failed swap has returned the new record.
-      if (!attempt.isFinal && rounds === 0) attempt = await this.#attempt(update, attempt.record);
-      if (attempt.isFinal) return attempt.record;
-      const { deadlineMs, timeoutMs = 0 } = update.deadline;
-      this.#turns.noteLoss(name, deadlineMs - environment.now() < timeoutMs / 2);
-      const delayMs = jitteredBackoffMs(BACKOFF, rounds, environment.random());
-      await pause(delayMs, environment, end.signal);
+      // A failed swap returns the new record, which is still fresh unless the update has waited.
+      if (takesTurn || losses !== 1) record = await this.#read(update);
+      const attempt = await this.#attempt(update, record);
+      ({ record } = attempt);
+      if (attempt.isFinal) return record;
+      this.#turns.noteLoss(name, losses + 1, 1 - leftMs() / deadline.timeoutMs!);
     }
   }
 
@@ -214,19 +212,19 @@ export class Updates {
     const { session } = update.options;
     const send: Commit = (encode, needsSession, options) =>
       this.#commit(encode, needsSession, options, this.#nextDeadline(update));
-    const commit = async (...reads: Operation<boolean>[]): Promise<Attempt> => {
+    const commit = async (...reads: Operation<Holder>[]): Promise<Attempt> => {
       const { succeeded, results } = await transaction(send)
         .if(...conditions)
         .then(put, ...reads)
-        .else(rereadOperation(update.key))
+        .else(rereadOperation(update.key), ...reads)
         .commit(session === undefined ? {} : { session });
-      if (results[1] === true) this.#turns.noteContention(update.name);
+      if (reads.length > 0) this.#turns.noteHolder(update.name, results[1]);
       return { isFinal: succeeded, record: results[0] };
     };
     const lock = this.#turns.lockToRead(update.name);
     if (lock === undefined) return await commit();
     try {
-      return await commit(isLockedOperation(lock));
+      return await commit(holderOperation(lock));
     } catch (error) {
       if (!isRejected(error, 'denied', 'too-large')) throw error;
       const result = await commit();

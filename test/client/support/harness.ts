@@ -22,12 +22,13 @@ export interface HarnessOptions extends RegistryOptions {
   readonly seed?: number;
   readonly endpoints?: readonly string[];
   readonly followLeader?: boolean;
+  readonly silenceMs?: number;
   /** Wraps the way in which the client connects. */
   readonly through?: (open: OpenEndpoint) => OpenEndpoint;
 }
 
 /** A client and a cluster of three nodes, led by the first, in virtual time. */
-export function harness(options: HarnessOptions = {}): Harness {
+export function harness({ silenceMs = 500, ...options }: HarnessOptions = {}): Harness {
   const { seed = 1, endpoints = ADDRESSES, followLeader = true, through, ...registry } = options;
   const time = new VirtualTime(seed);
   const cluster = new FakeCluster(time, ADDRESSES);
@@ -40,14 +41,14 @@ export function harness(options: HarnessOptions = {}): Harness {
       followLeader,
       maxInFlight: settings.maxInFlight,
       connectTimeoutMs: 500,
-      silenceMs: 500,
+      silenceMs,
     });
   const newRegistry = (over: RetryingLink, settings: RegistrySettings): RegistryClient => {
     const members = new MemberCalls(over, {
       open: ({ address }, events) => open(address, events),
       environment: time,
       connectTimeoutMs: 500,
-      silenceMs: 500,
+      silenceMs,
     });
     return new RegistryClient(over, time, settings, members);
   };

@@ -39,10 +39,10 @@ setInterval(() => {
   console.log(`${role} of ${membership?.voters.length ?? 0} voters`);
 }, WRITE_EVERY_MS);
 
-/** An update takes twice the round trips of a put. */
+/** An update takes twice the round trips of a put, and more since all replicas share its key. */
 function updateTotal() {
   node.registry
-    .update(`total/${process.pid}`, (total) => String(Number(total?.text() ?? 0) + 1))
+    .update('total', (total) => String(Number(total?.text() ?? 0) + 1))
     .then(
       () => console.log('updated'),
       (error) => console.log(`failed: ${error.message}`),
