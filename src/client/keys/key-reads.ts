@@ -50,7 +50,10 @@ export function getLatest(
   const direct = calls.direct(consistency, seenRevision, deadline.signal);
   const result = direct?.get(key, consistency);
   if (consistency === 'local' && (result === undefined || result.revision < seenRevision)) {
-    return getLocally(calls, key, deadline, direct !== undefined);
+    const passesOwnNode = direct === undefined && calls.link.mayHaveFollower === true;
+    return passesOwnNode
+      ? readLocally(calls, { type: 'get', key }, deadline).then(foundRecord)
+      : getFromNearestNode(calls, key, deadline);
   }
   if (result === undefined) {
     return calls.queryFor({ type: 'get', key }, consistency, deadline, foundRecord, seenRevision);
@@ -59,18 +62,13 @@ export function getLatest(
   return Promise.resolve(foundRecord(result));
 }
 
-/**
- * The own node declines most direct reads of a burst, and then gets requests. Those rarely lag, and
- * `readLocally` would halve their rate.
- */
-function getLocally(
+/** That node rarely lags, and `readLocally` would cost a quarter to a half of the rate. */
+function getFromNearestNode(
   calls: RegistryCalls,
   key: ByteString,
   deadline: CallDeadline,
-  hasOwnNode: boolean,
 ): Promise<RegistryRecord | undefined> {
   const query = { type: 'get', key } as const;
-  if (!hasOwnNode) return readLocally(calls, query, deadline).then(foundRecord);
   const { seenRevision } = calls;
   const read = (result: QueryResult) =>
     resultOf(result, 'get').revision >= seenRevision

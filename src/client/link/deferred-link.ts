@@ -48,6 +48,10 @@ export class DeferredLink implements Link {
     return this.#link?.isLeaderless === true;
   }
 
+  get mayHaveFollower(): boolean {
+    return this.#link === undefined || this.#link.mayHaveFollower === true;
+  }
+
   get revision(): number {
     return this.#link?.revision ?? 0;
   }

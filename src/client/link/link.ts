@@ -124,6 +124,8 @@ export interface Link {
   begin(call: LinkCall, outcome: CallOutcome): void;
   /** Returns the reads of the node in this thread, if such a query would be sent there now. */
   direct?(consistency: Consistency, minRevision: number): DirectReads | undefined;
+  /** Whether this process may have a node besides the connected one, as a replica does. */
+  readonly mayHaveFollower?: boolean;
   watch(subscriber: WatchSubscriber): WatchAttachment;
   /** The id of the node that the link is connected to; '' when there is none. */
   readonly nodeId: string;

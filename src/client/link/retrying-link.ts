@@ -151,6 +151,10 @@ export class RetryingLink implements Link {
     return this.#connector.current?.leader === '';
   }
 
+  get mayHaveFollower(): boolean {
+    return this.#follower !== undefined;
+  }
+
   get revision(): number {
     return this.#connector.current?.revision ?? 0;
   }
