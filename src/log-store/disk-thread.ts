@@ -4,6 +4,7 @@
  */
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import type { MessagePort } from 'node:worker_threads';
+import { setImmediate } from '../system/index.ts';
 
 export interface DiskWrite {
   readonly file: number;
@@ -76,6 +77,8 @@ export class DiskThread {
   readonly #port: MessagePort;
   readonly #worker: Worker | undefined;
   #hasTask = false;
+  /** Set from a result that came at once, until the event loop has gone on. */
+  #nextIteration: Promise<void> | undefined = undefined;
 
   /** A thread that cannot start, as under `--permission`, never becomes ready. */
   constructor() {
@@ -129,6 +132,11 @@ export class DiskThread {
     this.#hasTask = true;
     this.#setState(BUSY);
     if (waitMs > 0) Atomics.wait(this.#state, 0, BUSY, waitMs);
+    if (Atomics.load(this.#state, 0) !== BUSY) {
+      // Each result starts the next write of a backlog, so a series would block the event loop.
+      if (this.#nextIteration === undefined) this.#awaitNextIteration();
+      else await this.#nextIteration;
+    }
     // A pending `waitAsync` does not keep the process alive.
     this.#worker?.ref();
     // The notification of the previous task may arrive late, so a wakeup proves nothing.
@@ -140,6 +148,15 @@ export class DiskThread {
     if (Atomics.load(this.#state, 0) === ABSENT) throw new Error('the disk thread has ended');
     const failure = receiveMessageOnPort(this.#port)?.message as Failure | undefined;
     if (failure !== undefined) throw Object.assign(new Error(failure.message), failure);
+  }
+
+  #awaitNextIteration(): void {
+    this.#nextIteration = new Promise((resolve) => {
+      setImmediate(() => {
+        this.#nextIteration = undefined;
+        resolve();
+      });
+    });
   }
 
   #setState(state: number): void {

@@ -62,6 +62,16 @@ test('[BUSY-8] only a busy process gets the result of a write in the same iterat
   assert.equal(readFileSync(path, 'utf8'), '\0entry');
 });
 
+test('[BUSY-8] a series of quick writes lets the event loop go on', async (t) => {
+  const { file } = newFile(t);
+  const thread = await readyThread();
+  let writes = 0;
+  const seen = new Promise<number>((resolve) => setImmediate(() => resolve(writes)));
+  for (; writes < 20; writes++)
+    await thread.write({ file, bytes: Buffer.from('entry'), at: 0, syncs: false }, 5_000);
+  assert.equal(await seen, 1);
+});
+
 test('[BUSY-8] the thread reports results after the wait too, and errors with codes', async (t) => {
   const { path, file } = newFile(t);
   const thread = await readyThread();
