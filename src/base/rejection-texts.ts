@@ -72,7 +72,7 @@ const REWORDINGS: readonly (readonly [replicated: RegExp, shown: string])[] = [
   [/^a lock held (\w+) has no permits [\w ]+$/, '$1 locks take neither `permits` nor `limit`'],
   [/^(permits must be from 1 to) the limit, not (\d+) of (\d+)$/, '$1 the limit of $3, not $2'],
   [/^the (authors|users) of \d+ [\w ]+: at most \d+ at once$/, 'cannot look up $&'],
-  [/(?<=^queue .*) dead here\. /, ' failed jobs in this queue. '],
+  [/^(queue .*?) dead here\. /, '$1 failed jobs in this queue. '],
   [/\. Put tenants into the data of jobs$/, '. Let several kinds of jobs share one queue'],
   [/^("[^"]*" threw: key ".*"): (name its prefix in `writes`[\w ]+)$/, '$1 is not writable: $2'],
   [/^(machine "[^"]*": this command is internal:) only [\w ]+$/, '$1 clients may not send it'],

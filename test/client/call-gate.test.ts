@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CallGate } from '../../src/client/calls/call-gate.ts';
-import { CallWindow, REQUEST_WINDOW } from '../../src/client/calls/call-window.ts';
+import { CallWindow, REQUEST_WINDOW, SESSION_WINDOW } from '../../src/client/calls/call-window.ts';
 import { overloadError } from '../../src/client/calls/rejections.ts';
-import type { CallDeadline } from '../../src/client/time/call-deadline.ts';
+import { deadlineIn, type CallDeadline } from '../../src/client/time/call-deadline.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
 const STEP_MS = 100;
@@ -86,20 +86,36 @@ test('[LOAD-2] one pause of the cluster causes no rejection', async () => {
   assert.equal(tally.served.length, tally.calls);
 });
 
-test('[LOAD-3] in an overload, a window can be shortened to the calls of 100 ms', async () => {
+test('[LOAD-3] in an overload, a window can be shortened to the calls of 25 ms', async () => {
   const time = new VirtualTime();
   const window = new CallWindow(time, REQUEST_WINDOW);
   const sizeAfter = async (forMs: number, isShort: boolean) => {
-    for (let ms = 0; ms < forMs; ms++) {
-      await time.advance(1);
+    for (let ms = 0; ms < forMs; ms += 0.5) {
+      await time.advance(0.5);
       if (isShort) window.shorten();
       window.ended(5_000, { deadlineMs: time.now() + 5_000, signal: undefined }, time.now());
     }
     return window.size;
   };
-  assert.equal(await sizeAfter(7_000, false), 750);
-  assert.equal(await sizeAfter(1_000, true), 100);
-  assert.equal(await sizeAfter(2_000, false), 750);
+  assert.equal(await sizeAfter(7_000, false), 1_500);
+  assert.equal(await sizeAfter(1_000, true), 50);
+  assert.equal(await sizeAfter(2_000, false), 1_500);
+});
+
+test('[LOAD-1] a timeout that has grown allows slow responses, but no longer queue', async () => {
+  const time = Object.assign(new VirtualTime(), { iterationMs: () => 1_000 });
+  const settings = { requestTimeoutMs: 5_000, maxRequestTimeoutMs: 30_000 };
+  const deadline = (givenMs?: number) =>
+    deadlineIn({ environment: time, settings }, givenMs, undefined);
+  const window = new CallWindow(time, SESSION_WINDOW);
+  for (let i = 0; i < 1_500; i++) {
+    await time.advance(25);
+    window.ended(1_000, deadline(), time.now());
+  }
+  assert.equal(window.size, 270, 'the calls of six iterations and 750 ms');
+  assert.equal(window.mayWait(400, deadline()), true);
+  assert.equal(window.mayWait(600, deadline()), false);
+  assert.equal(window.mayWait(600, deadline(30_000)), true);
 });
 
 test('[LOAD-1] the window follows a short timeout', async () => {

@@ -31,6 +31,8 @@ test('[LOAD-1] [LOAD-3] a flood of writes is rejected unsent, but a release is n
     many(10, () => pending.push(put()));
     await time.advance(25);
   }
+  many(500, () => pending.push(put()));
+  pending.push(endOf(registry.put('key/last', { toJSON: () => assert.fail('it was encoded') })));
   await run(lock.unlock());
   const ends = await run(Promise.all(pending));
   assert.deepEqual(kinds(ends), ['ok', 'timeout, not-applied, overloaded']);

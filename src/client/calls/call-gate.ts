@@ -58,8 +58,7 @@ export class CallGate {
     const leftMs = deadlineMs - sinceMs;
     if (signal?.aborted === true) return Promise.reject(abortedBy(signal));
     const window = this.#window;
-    if (!window.mayWait(this.#load, window.endOf(deadline) - sinceMs))
-      return this.#rejections.later();
+    if (!window.mayWait(this.#load, deadline)) return this.#rejections.later();
     return new Promise((resolve, reject) => {
       const waiter = this.#append();
       const stopWaiting = (): void => {

@@ -20,8 +20,8 @@ export const SESSION_WINDOW: WindowSizes = { min: 32, max: 512 };
  * response without a queue. A smaller window would not shorten that time, but lower the rate.
  */
 const QUEUE_SHARE = 0.15;
-/** The share while a worker waits for responses: it then runs 0.8 of its jobs instead of 0.3. */
-const SHORT_QUEUE_SHARE = 0.02;
+/** The share while a worker waits for responses: with 0.02, a flood of jobs fills its queue. */
+const SHORT_QUEUE_SHARE = 0.005;
 const MAX_IN_FLIGHT_SHARE = 0.65;
 /** A longer timeout gets no larger window, since that would delay the calls of others. */
 const USUAL_TIMEOUT_MS = 5_000;
@@ -141,18 +141,24 @@ export class CallWindow {
     const perMs = period.served / (nowMs - period.sinceMs);
     if (this.#isNodeSlow(period, tookMs)) this.#unqueuedMs = tookMs;
     const rate = { perMs, isCapacity: period.peak >= this.size };
-    this.#adjustTo(rate, timeoutMs - this.#aborts.earlyMs(deadline));
+    this.#adjustTo(rate, timeoutMs - this.#aborts.earlyMs(deadline), deadline.addedMs);
     this.#period = newPeriod(nowMs, load);
   }
 
-  /** Whether a new call with this timeout may queue behind `load` others. */
-  mayWait(load: number, timeoutMs: number): boolean {
+  /**
+   * Whether a new call may queue behind `load` others. The time that a busy process adds is for
+   * the response. A flood makes its own process busy, and must not get a longer queue that way.
+   */
+  mayWait(load: number, deadline: CallDeadline): boolean {
+    const { addedMs = 0 } = deadline;
+    const timeoutMs = this.endOf(deadline) - addedMs - this.#environment.now();
     const waitMs = (load - this.size) / this.#capacityPerMs;
     if (timeoutMs < this.#shedsBelowMs && waitMs > SHEDDING_SHARE * timeoutMs) {
       this.#shed++;
       return false;
     }
-    return this.#sizes.isErratic === true || this.#fits(this.neededMs(load), timeoutMs, timeoutMs);
+    if (this.#sizes.isErratic === true) return true;
+    return this.#fits(Math.max(waitMs, this.neededMs(load) - addedMs), timeoutMs, timeoutMs);
   }
 
   /** Whether a call that has waited can still finish, behind those in flight. */
@@ -190,14 +196,15 @@ export class CallWindow {
     return false;
   }
 
-  #adjustTo(rate: Rate, timeoutMs: number): void {
+  #adjustTo(rate: Rate, timeoutMs: number, addedMs = 0): void {
     const { min, max } = this.#sizes;
     const perMs = Math.max(rate.perMs, this.#lastRate.perMs);
     const limitMs = Math.min(timeoutMs, USUAL_TIMEOUT_MS);
     const busyMs = FLIGHT_ITERATIONS * (this.#environment.iterationMs?.() ?? 0);
     const queueShare = this.#period?.queueShare ?? QUEUE_SHARE;
     const wantedMs = Math.max(this.#unqueuedMs, busyMs) + queueShare * limitMs;
-    const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * limitMs);
+    const grownMs = Math.min(timeoutMs, limitMs + addedMs);
+    const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * grownMs);
     this.size = Math.max(min, Math.min(max, Math.floor(rate.perMs * inFlightMs)));
     this.#capacityPerMs = rate.isCapacity && this.#lastRate.isCapacity ? perMs : Infinity;
     if (!rate.isCapacity) this.#shedsBelowMs = this.#shed = 0;

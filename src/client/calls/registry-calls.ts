@@ -151,6 +151,11 @@ export class RegistryCalls {
     }
   }
 
+  /** Rejects a new write if it could not finish behind the backlog. */
+  rejection(deadline: CallDeadline): Promise<never> | undefined {
+    return this.#writes.isOverloaded ? this.#writes.rejection(deadline) : undefined;
+  }
+
   /** Finishes a write that opens the own session. Later writes cannot name it, so they wait. */
   #afterOpening(
     first: Promise<FirstOutcome>,

@@ -131,9 +131,7 @@ export class WriteQueue {
 
   /** Rejects a new write if it could not finish in its time. */
   rejection(deadline: CallDeadline): Promise<never> | undefined {
-    const leftMs = this.#window.endOf(deadline) - this.#environment.now();
-    const mayWait = this.#window.mayWait(this.#length, leftMs);
-    return mayWait ? undefined : this.#rejections.later();
+    return this.#window.mayWait(this.#length, deadline) ? undefined : this.#rejections.later();
   }
 
   /** Whether a write delays later ones, other than commands of its own state machine. */

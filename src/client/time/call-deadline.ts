@@ -10,6 +10,8 @@ export interface CallDeadline {
   timeoutMs?: number;
   /** Set if the call has the default timeout: how far `extend` may let that grow. */
   readonly maxTimeoutMs?: number | undefined;
+  /** The part of its time that `extend` has added. */
+  addedMs?: number;
   /** When the call was sent, if it had to wait for its window. */
   readonly sentAtMs?: number;
   readonly signal: StopSignal | undefined;
@@ -58,6 +60,7 @@ export function extend(deadline: CallDeadline, environment: ClientEnvironment): 
   if (addedMs > 0) {
     deadline.deadlineMs += addedMs;
     deadline.timeoutMs = timeoutMs + addedMs;
+    deadline.addedMs = (deadline.addedMs ?? 0) + addedMs;
   }
   return environment.now() < deadline.deadlineMs;
 }
