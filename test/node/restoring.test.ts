@@ -1,4 +1,4 @@
-/** A snapshot that replaces the state while newer ones arrive. */
+/** An applier that catches up: from snapshots while newer ones arrive, or through a backlog. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { World } from '../../jepsen-lite/simulation/world.ts';
@@ -27,6 +27,7 @@ function entry(index: number): Entry {
 async function applierWith(index: number): Promise<{
   readonly applier: Applier;
   readonly world: World;
+  readonly environment: SimulatedProcess;
   readonly machine: CountingMachine;
   readonly save: (index: number) => Promise<void>;
 }> {
@@ -58,7 +59,7 @@ async function applierWith(index: number): Promise<{
   const save = (at: number): Promise<void> =>
     store.saveSnapshot(snapshotAt(at), new CountingMachine().snapshot());
   await save(index);
-  return { applier, world, machine, save };
+  return { applier, world, machine, save, environment: runtime.environment };
 }
 
 test('[NODE-23] entries that a restored snapshot includes are not applied again', async () => {
@@ -122,4 +123,17 @@ test('[NODE-134] large entries that come during a restore are counted, too', asy
   await world.until('it is restored', () => applier.isReadable);
   while (applier.run());
   assert.equal(applier.index, 8);
+});
+
+test('an iteration applies entries for 10 ms, but for 40 ms during a backlog', async (t) => {
+  const { applier, machine, environment } = await applierWith(1);
+  // Each command takes 3 ms.
+  t.mock.method(environment, 'now', () => 3 * machine.applied.length);
+  const entries = Array.from({ length: 5_000 }, (_, at) => entry(at + 1));
+  applier.add(entries.slice(0, 100));
+  applier.run();
+  assert.equal(applier.index, 4);
+  applier.add(entries.slice(100));
+  applier.run();
+  assert.equal(applier.index, 4 + 14);
 });

@@ -19,6 +19,11 @@ import type { StateMachine } from '../runtime/state-machine.ts';
  * that handles no messages for an election timeout is replaced.
  */
 const BUDGET_MS = 10;
+/**
+ * The budget during a backlog. With 10 ms, a follower whose own program floods the leader applied
+ * only six in ten entries, and its log grew without a limit.
+ */
+const BACKLOG_BUDGET_MS = 40;
 /** The state machine gets at most this many commands at once. */
 const MAX_BATCH = 256;
 /**
@@ -229,7 +234,7 @@ export class Applier {
   }
 
   /**
-   * Applies queued entries until `BUDGET_MS` has passed. Returns true when some are left for
+   * Applies queued entries until the budget is used up. Returns true when some are left for
    * another iteration.
    */
   run(): boolean {
@@ -240,7 +245,7 @@ export class Applier {
     // command.
     const isResumed = calls.isUnfinished;
     let now = environment.now();
-    const until = now + BUDGET_MS;
+    const until = now + (this.hasBacklog ? BACKLOG_BUDGET_MS : BUDGET_MS);
     do {
       const begunAt = now;
       const results = calls.isUnfinished
