@@ -32,7 +32,9 @@ test('[LOAD-1] [LOAD-3] a flood of writes is rejected unsent, but a release is n
     await time.advance(25);
   }
   many(500, () => pending.push(put()));
-  pending.push(endOf(registry.put('key/last', { toJSON: () => assert.fail('it was encoded') })));
+  const neverEncoded = { toJSON: () => assert.fail('it was encoded') };
+  pending.push(endOf(registry.put('key/last', neverEncoded)));
+  pending.push(endOf(registry.jobs.queue('mail').add(neverEncoded)));
   await run(lock.unlock());
   const ends = await run(Promise.all(pending));
   assert.deepEqual(kinds(ends), ['ok', 'timeout, not-applied, overloaded']);

@@ -4,6 +4,7 @@ import type { Feature } from '../../base/index.ts';
 import { JOB_REQUESTS, JOBS } from '../../registry/schema/index.ts';
 import type { JobRequest } from '../../registry/schema/index.ts';
 import { WORKER_SESSIONS } from '../calls/essential-writes.ts';
+import type { CallOptions } from '../api/common.ts';
 import type { RawMachine, RawMachineCommand } from '../api/machines.ts';
 import type { Session } from '../api/sessions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
@@ -26,6 +27,8 @@ export interface JobsHost {
   /** How long a stopping worker tries to record its results. */
   readonly requestTimeoutMs: number;
   readonly machine: Pick<RawMachine, 'propose' | 'query' | 'operation'>;
+  /** Rejects a new write if it could not finish behind the backlog. */
+  rejection?(options: CallOptions): Promise<never> | undefined;
   /** Yields the events of a machine name, from a revision on. */
   watch(name: string, from: number, signal: AbortSignal): AsyncIterable<{ event: unknown }>;
   openSession(label: string): Promise<WorkerSession>;
@@ -46,6 +49,7 @@ export function hostOf(calls: RegistryCalls): JobsHost {
     requestTimeoutMs,
     label: program ? `${program.name} (pid ${program.pid} on ${program.host})` : settings.name,
     machine: machine(JOBS),
+    rejection: (options) => calls.rejection(calls.deadline(options, 'write')),
     watch: (name, from, signal) => machine(name).watch({ topic: '', from, signal }),
     async openSession(label) {
       const session = await calls.sessions.open({ label });

@@ -80,9 +80,13 @@ export class ClientJobs implements Jobs {
       data: In,
       job: JobOptions,
       use: (add: JobCommand) => Promise<T>,
+      call?: CallOptions,
     ): Promise<T> => {
       const event: JobAddEvent = { queue: name, traceparent: job.traceparent ?? undefined };
       return traceAdd(event, () => {
+        // In a flood, preparing the rejected jobs would cost a third of the rate.
+        const rejection = call && this.#host.rejection?.(call);
+        if (rejection !== undefined) return rejection;
         const command = addCommand(name, job, event.traceparent ?? undefined);
         this.#checkStore(name);
         return withStoredText(
@@ -96,13 +100,17 @@ export class ClientJobs implements Jobs {
     };
     return {
       name,
-      add: async (data, options = {}) => {
-        if (typeof options !== 'object' || !options)
-          throw invalid('add() takes an object of options');
-        const { timeout, signal, ...job } = options;
-        return await prepare(data, job, (add) =>
-          this.#propose<AddedJob>(add, { timeout, signal } as CallOptions),
-        );
+      // Not `async`, which would throw each rejection of a flood once more.
+      add: (data, options = {}) => {
+        try {
+          if (typeof options !== 'object' || !options)
+            throw invalid('add() takes an object of options');
+          const { timeout, signal, ...job } = options;
+          const call = { timeout, signal } as CallOptions;
+          return prepare(data, job, (add) => this.#propose<AddedJob>(add, call), call);
+        } catch (error) {
+          return Promise.reject(error);
+        }
       },
       op: async (data, options = {}) => {
         const command = await prepare(data, options, (add) => Promise.resolve(add));
