@@ -125,7 +125,7 @@ describe('.ci/run', { concurrency: true, skip }, () => {
   test("the workflow's jobs run each suite of the whole script once", async () => {
     const whole = await run([]);
     assert.equal(whole.code, 0, whole.output);
-    assert.deepEqual(whole.calls.slice(0, 3), ['ci', 'test', 'test:long']);
+    assert.deepEqual(whole.calls.slice(0, 3), ['ci', 'test', 'test:extremes']);
     const workflow = parse(readFileSync('.github/workflows/ci.yml', 'utf8')) as {
       jobs: { ci: { strategy: { matrix: { part: string[] } } } };
     };
@@ -148,13 +148,13 @@ describe('.ci/run', { concurrency: true, skip }, () => {
   });
 
   test('a failed suite fails the run, and later suites still run', async () => {
-    const { code, output, calls } = await run([], { FAILS: 'test test:deploy' });
+    const { code, output, calls } = await run([], { FAILS: 'test test:windows' });
     assert.equal(code, 1);
     assert.match(
       output,
-      /test:deploy\.log <==\n.*\noutput of test:deploy\n[^]*FAILED .* test:deploy -- --quick\n/,
+      /test:windows\.log <==\n.*\noutput of test:windows\n[^]*FAILED .* test:windows\n/,
     );
-    assert.match(output, /^test:deploy\.log:FAILED: a check$/m);
+    assert.match(output, /^test:windows\.log:FAILED: a check$/m);
     assert.ok(calls.includes('test:long') && calls.includes('test:windows'));
   });
 
@@ -181,7 +181,7 @@ describe('.ci/run', { concurrency: true, skip }, () => {
 describe('an interrupted .ci/run', { concurrency: true, skip }, () => {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     test(`${signal} ends all lanes`, async () => {
-      const hangs = { HANGS: 'test:compat test:deploy test:simulated' };
+      const hangs = { HANGS: 'test:compat test:windows test:simulated' };
       const { code, output, calls } = await run([], hangs, async (script, children) => {
         await until('three suites hang', () => children().length >= 3 || script.exitCode !== null, {
           withinMs: 60_000,
@@ -192,7 +192,7 @@ describe('an interrupted .ci/run', { concurrency: true, skip }, () => {
       assert.match(output, /the run was interrupted/);
       assert.ok(calls.includes('test:simulated'));
       const others = calls.filter((name) => name !== 'test:simulated');
-      assert.deepEqual(others.slice(-2).toSorted(), ['test:compat', 'test:deploy']);
+      assert.deepEqual(others.slice(-2).toSorted(), ['test:compat', 'test:windows']);
     });
   }
 });
