@@ -70,9 +70,10 @@ test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it
 const verify = ({ endpoints }: Pick<Cluster, 'endpoints'>, ...flags: string[]) =>
   runCli(['verify', '--endpoints', endpoints.join(), ...flags]);
 
-async function repair(cluster: Pick<Cluster, 'endpoints'>, ...flags: string[]): Promise<void> {
+async function repair(cluster: Pick<Cluster, 'endpoints'>, ...flags: string[]): Promise<string> {
   const { code, stdout, stderr } = await verify(cluster, '--repair', ...flags);
   assert.equal(code, 0, stdout + stderr);
+  return stdout;
 }
 
 const FROM = /`holdfast verify --repair --from ID` with /;
@@ -121,7 +122,8 @@ test('[SM-855] [CLI-68] two of three are wrong, and one of them leads', async ()
   await using cluster = await new Cluster().beginStuck('abc', (id) => (id === 'c' ? right : once));
   await cluster.order(10);
   await cluster.messageOf('c');
-  await repair(cluster, '--from', 'c');
+  // In the other order, `b` could lead for a moment, and send its state to `c`.
+  assert.match(await repair(cluster, '--from', 'c'), /^b: quarantined\na: quarantined$/m);
   await cluster.isHealthy([11]);
 });
 

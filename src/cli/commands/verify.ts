@@ -124,7 +124,7 @@ async function quarantineAndRepair(
   const wrong = found.members.filter(({ state }) => state === 'diverged').map(({ id }) => id);
   // Quarantine all diverged nodes before any repair, so that none of them can become leader and
   // send its wrong state to a reinstalled node.
-  for (const id of wrong) {
+  for (const id of await withLeaderLast(client, wrong)) {
     await client.quarantine(id);
     quarantined.push(id);
     say(`${id}: quarantined`);
@@ -146,6 +146,17 @@ async function quarantineAndRepair(
   const again = await verifyWithProgress(client, options);
   if (format !== 'json') print(format, again);
   return again;
+}
+
+/**
+ * A leader in quarantine hands over. A wrong successor would send its state to the right nodes
+ * whose machines have diverged from it, so all other wrong nodes must be in quarantine by then.
+ */
+async function withLeaderLast(client: HoldfastClient, ids: readonly string[]): Promise<string[]> {
+  const statuses = ids.length > 1 ? await client.status() : [];
+  const leads = (id: string): boolean =>
+    statuses.some(({ status }) => status?.id === id && status.role === 'leader');
+  return [...ids.filter((id) => !leads(id)), ...ids.filter(leads)];
 }
 
 /**
