@@ -63,6 +63,9 @@ const USES = {
   backups: [...NODE, 'src/backups/index.js'],
   http: [...NODE, 'src/gateways/http/index.js'],
   etcd: [...NODE, 'src/gateways/etcd/index.js'],
+  // A service with `thread`: the program's side, and the Worker's.
+  thread: [ENTRIES.index, 'src/embed/service/thread-backend.js'],
+  worker: [...NODE, ENTRIES['holdfast-worker']],
   preloaded: [ENTRIES.preloaded],
   command: [ENTRIES.main],
   check: [ENTRIES['jepsen-lite-main'], 'jepsen-lite/cli/commands/check.js'],

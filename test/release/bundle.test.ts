@@ -1,7 +1,7 @@
 /** What a program loads from the bundle. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { MODULE_MARK } from '../../jepsen-lite/mutants/bundled-modules.ts';
 import { WITH_BUNDLE } from '../support/bundle.ts';
@@ -37,14 +37,30 @@ for (const { entry, files, bytes, unused } of BUDGETS) {
   });
 }
 
+const hasModule = (code: string, module: string): boolean =>
+  code.includes(`${MODULE_MARK}src/${module}.js`);
+
+function loadedAmong(modules: string[], entry: string): string[] {
+  const code = loadedBy(entry).join('');
+  return modules.filter((module) => hasModule(code, module));
+}
+
 test('[API-957] an import of the package loads no code that runs a node', WITH_BUNDLE, () => {
   const parts = ['raft/raft', 'registry/state-machine', 'replica/replica', 'backups/saver'];
-  const partsOf = (entry: string): string[] => {
-    const code = loadedBy(entry).join('');
-    return parts.filter((part) => code.includes(`${MODULE_MARK}src/${part}.js`));
-  };
-  assert.deepEqual(partsOf('index.js'), []);
-  assert.deepEqual(partsOf('preloaded.js'), parts);
+  assert.deepEqual(loadedAmong(parts, 'index.js'), []);
+  assert.deepEqual(loadedAmong(parts, 'preloaded.js'), parts);
+});
+
+test('both threads of a service load nodes, backups and gateways on demand', WITH_BUNDLE, () => {
+  const programSide = readdirSync('dist/bundle')
+    .filter((name) => name.endsWith('.js'))
+    .find((name) =>
+      hasModule(readFileSync(`dist/bundle/${name}`, 'utf8'), 'embed/service/thread-backend'),
+    )!;
+  const parts = ['raft/raft', 'backups/saver', 'gateways/http/server'];
+  assert.deepEqual(loadedAmong(parts, programSide), []);
+  assert.deepEqual(loadedAmong(parts, 'holdfast-worker.js'), []);
+  assert.deepEqual(loadedAmong(parts, 'preloaded.js'), parts);
 });
 
 test('a replica loads the modules of Node.js when it uses them', WITH_BUNDLE, async () => {

@@ -19,8 +19,8 @@ import { ProgramStalls } from './program-stalls.ts';
 import type { BackendSetup, StartedBackend } from './thread-contract.ts';
 import { routeToHolder, routeToReplicas, type BackendLink } from './thread-route.ts';
 
-/** V8's default is up to 192 MiB, which a busy node would fill. */
-const YOUNG_HEAP_MIB = 12;
+/** A busy node would fill V8's default of up to 192 MiB. With 3 MiB, puts are 5% slower. */
+const YOUNG_HEAP_MIB = 6;
 
 interface ThreadPlan {
   readonly backend: Backend;
