@@ -84,15 +84,17 @@ test('[SRV-60] writes that wait in the log count with all the memory that they t
   store.hold();
   const value = 'x'.repeat(5_000);
   const writes: Promise<string>[] = [];
-  let hasRejected = false;
+  const rejected = new Set<number>();
   for (let i = 0; i < 400; i++) {
-    const put = node.registry.put(`k/${i}`, value, PATIENCE).finally(() => (hasRejected = true));
+    const put = node.registry.put(`k/${i}`, value, PATIENCE);
+    put.catch(() => rejected.add(i));
     writes.push(put.then(() => 'kept', describe));
     // Each comes in a turn of its own, when the log has those before it. After the first rejection
     // the rest come at once, since slow rejections would shrink the client's window.
-    if (!hasRejected) await sleep(0);
+    if (rejected.size === 0) await sleep(0);
   }
-  await sleep(0);
+  // A write counts as pending as soon as the node has it, even if it will be rejected.
+  await until('the last write is rejected', () => rejected.has(399));
   const waiting = node.status().pendingCommands;
   store.release();
   const results = await Promise.all(writes);
