@@ -126,6 +126,7 @@ async function reloadSharedStore(scenario, isLong, installed) {
     await until('four new instances write', () => project.writers().length === 4 * release);
     return project.check(project.writers().slice(-4));
   };
+  const storeKinds = () => storeKindsIn(join(project.path, '.holdfast/shop'));
   project.write('store', 'file');
   const flags = ['--wait-ready', '--kill-timeout', '30000', '--listen-timeout', '60000'];
   await pm2('start', project.program, '--name', 'shop', '--cwd', project.path, '-i', '4', ...flags);
@@ -134,9 +135,12 @@ async function reloadSharedStore(scenario, isLong, installed) {
     const store = ['sqlite', 'level', 'file'][release - 2];
     project.write('store', store);
     await pm2('reload', 'shop');
+    // A new instance may hold the old store by now. It moves the data within a second of the last
+    // old instance's end, and then has another address.
+    await until(`the data move to the ${store} store`, () => storeKinds().includes(store));
     writes = await checkRelease(release);
     assert.equal(project.events('drains').length, 4 * (release - 1));
-    assert.deepEqual(storeKindsIn(join(project.path, '.holdfast/shop')), [store]);
+    assert.deepEqual(storeKinds(), [store]);
   }
   return writes;
 }
