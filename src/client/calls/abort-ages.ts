@@ -1,5 +1,6 @@
 /** Learns the timeout of callers that limit their calls by a signal. */
 import type { CallDeadline } from '../time/call-deadline.ts';
+import type { StopSignal } from '../time/waiting.ts';
 
 /** Fewer aborts may be single callers that have left. */
 const MANY_ABORTS = 32;
@@ -7,16 +8,29 @@ const MANY_ABORTS = 32;
 export class AbortAges {
   #count = 0;
   #greatestMs = 0;
+  /** The first calls that ended in time. `AbortSignal.timeout` still aborts their signals. */
+  #watched: CallDeadline[] = [];
+  /** The signal of the latest call that ended in time. */
+  #latest: StopSignal | undefined = undefined;
 
   /** Call it for each call that ends. Returns whether its signal has aborted. */
-  note({ signal, deadlineMs, timeoutMs = NaN }: CallDeadline, nowMs: number): boolean {
-    if (signal?.aborted !== true) return false;
-    const ageMs = nowMs - (deadlineMs - timeoutMs);
-    if (ageMs >= 0) {
-      this.#count++;
-      this.#greatestMs = Math.max(this.#greatestMs, ageMs);
+  note(deadline: CallDeadline, nowMs: number): boolean {
+    while (hasTimedOut(this.#watched[0]?.signal)) this.#add(this.#watched.shift()!, nowMs);
+    const { signal } = deadline;
+    if (signal === undefined) return false;
+    if (signal.aborted) {
+      this.#add(deadline, nowMs);
+      return true;
     }
-    return true;
+    const isWanted = this.#count + this.#watched.length < MANY_ABORTS;
+    if (isWanted && signal !== this.#latest) this.#watched.push(deadline);
+    this.#latest = signal;
+    return false;
+  }
+
+  /** Whether a call shares its signal with those that are being served. */
+  isInBatch({ signal }: CallDeadline): boolean {
+    return signal === this.#latest;
   }
 
   /** Returns how long before its deadline a call's signal is expected to abort. */
@@ -27,5 +41,20 @@ export class AbortAges {
 
   reset(): void {
     this.#count = this.#greatestMs = 0;
+    this.#watched = [];
+    this.#latest = undefined;
   }
+
+  #add({ deadlineMs, timeoutMs = NaN }: CallDeadline, nowMs: number): void {
+    const ageMs = nowMs - (deadlineMs - timeoutMs);
+    if (Number.isNaN(ageMs) || ageMs < 0) return;
+    this.#count++;
+    this.#greatestMs = Math.max(this.#greatestMs, ageMs);
+  }
+}
+
+/** A signal that aborts for another reason, such as the end of a request, shows no timeout. */
+function hasTimedOut(signal: StopSignal | undefined): boolean {
+  const reason = signal?.aborted === true ? signal.reason : undefined;
+  return reason instanceof Error && reason.name === 'TimeoutError';
 }

@@ -36,8 +36,18 @@ export class CallGate {
     this.#deadlines = new Deadlines(environment);
   }
 
+  get load(): number {
+    return this.#load;
+  }
+
   get isIdle(): boolean {
     return this.#load === 0;
+  }
+
+  /** Rejects a new call if it could not finish behind the others. */
+  rejection(deadline: CallDeadline): Promise<never> | undefined {
+    const mayEnter = this.#load < this.#window.size || this.#window.mayWait(this.#load, deadline);
+    return mayEnter ? undefined : this.#rejections.later();
   }
 
   /** Starts a call if the window has capacity. Otherwise the caller must `wait`. */
@@ -58,7 +68,8 @@ export class CallGate {
     const leftMs = deadlineMs - sinceMs;
     if (signal?.aborted === true) return Promise.reject(abortedBy(signal));
     const window = this.#window;
-    if (!window.mayWait(this.#load, deadline)) return this.#rejections.later();
+    const rejection = this.rejection(deadline);
+    if (rejection !== undefined) return rejection;
     return new Promise((resolve, reject) => {
       const waiter = this.#append();
       const stopWaiting = (): void => {
@@ -74,9 +85,10 @@ export class CallGate {
       const ignoreAbort = onAbort(signal, () => fail(abortedBy(signal!)));
       this.#deadlines.add(timeout);
       waiter.onTurn = () => {
-        const isAfresh = isPatient && !window.isFailing;
+        const endMs = window.endOf(deadline);
+        const isAfresh = isPatient && !window.isFailing && endMs === deadline.deadlineMs;
         // Also a patient call that is late makes the window shed new ones.
-        const mayStart = window.mayStart(this.#inFlight, sinceMs, window.endOf(deadline));
+        const mayStart = window.mayStart(this.#inFlight, sinceMs, endMs);
         if (!isAfresh && !mayStart) return fail();
         stopWaiting();
         this.#inFlight++;

@@ -1,4 +1,5 @@
 /** The rule that admits a client's calls; see docs/internals/decisions/overload.md. */
+import { MIB } from '../../base/index.ts';
 import { AbortAges } from './abort-ages.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
@@ -14,6 +15,12 @@ export interface WindowSizes {
 export const REQUEST_WINDOW: WindowSizes = { min: 32, max: 4_096 };
 /** With 1,024 locks in flight, their tickets would get too old, and each would take two trips. */
 export const SESSION_WINDOW: WindowSizes = { min: 32, max: 512 };
+
+/**
+ * Half of the default of `maxWindowBytes`. A put's cached result has its value, and the registry
+ * rejects writes beyond that limit only after it has logged them.
+ */
+const MAX_BYTES = 8 * MIB;
 
 /**
  * A window holds the calls that are served in this share of their timeout, plus the time of a
@@ -63,7 +70,10 @@ function newPeriod(sinceMs: number, calls: number): Period {
 const UNKNOWN: Rate = { perMs: Infinity, isCapacity: false };
 
 export class CallWindow {
-  size: number;
+  /** The size that suits the rate. */
+  #size: number;
+  /** The size that suits the lengths of the calls in flight. */
+  #sizeByBytes = Infinity;
   readonly #environment: ClientEnvironment;
   readonly #sizes: WindowSizes;
   /** Undefined while few calls are in progress. */
@@ -84,7 +94,11 @@ export class CallWindow {
   constructor(environment: ClientEnvironment, sizes: WindowSizes) {
     this.#environment = environment;
     this.#sizes = sizes;
-    this.size = sizes.max;
+    this.#size = sizes.max;
+  }
+
+  get size(): number {
+    return Math.min(this.#size, this.#sizeByBytes);
   }
 
   /** Whether calls have had to wait for a second or more. */
@@ -95,6 +109,11 @@ export class CallWindow {
   /** Whether calls fail in numbers: sent ones time out, or a whole window of new ones was shed. */
   get isFailing(): boolean {
     return this.#period?.hasTimeouts === true || this.#shed > this.#sizes.max;
+  }
+
+  /** Records what is in flight. The window is full once that has `MAX_BYTES`. */
+  carries(calls: number, bytes: number): void {
+    this.#sizeByBytes = bytes === 0 ? Infinity : Math.ceil((calls * MAX_BYTES) / bytes);
   }
 
   /** Records the end of a call that says nothing about the rate. */
@@ -110,7 +129,9 @@ export class CallWindow {
 
   /** Returns when a call must have ended, by its timeout or, as far as is known, by its signal. */
   endOf(deadline: CallDeadline): number {
-    return deadline.deadlineMs - this.#aborts.earlyMs(deadline);
+    // The signals of other callers say nothing about that of a batch.
+    const earlyMs = this.#aborts.isInBatch(deadline) ? 0 : this.#aborts.earlyMs(deadline);
+    return deadline.deadlineMs - earlyMs;
   }
 
   /** Records the end of a sent call. `load` counts the calls that remain, in flight or waiting. */
@@ -131,7 +152,7 @@ export class CallWindow {
     period.peak = Math.max(period.peak, load);
     if (isLate) {
       // No call takes its place, since the node may still have to apply it.
-      this.size = Math.max(min, Math.min(this.size - 1, load));
+      this.#size = Math.max(min, Math.min(this.size - 1, load));
       period.hasTimeouts = true;
       return;
     }
@@ -173,7 +194,9 @@ export class CallWindow {
       this.#sizes.isErratic === true
         ? Math.min(RESERVE_SHARE * timeoutMs, MAX_RESERVE_MS)
         : Infinity;
-    const flightMs = this.isSaturated ? MARGIN * this.#flightMs : 0;
+    // Before an overload is certain, slow responses may come from a single pause.
+    const maxFlightMs = this.isSaturated ? Infinity : MAX_RESERVE_MS - reserveMs;
+    const flightMs = Math.min(MARGIN * this.#flightMs, maxFlightMs);
     const neededMs = Math.min(Math.max(this.neededMs(inFlight), flightMs), maxMs);
     return this.#fits(neededMs + reserveMs, deadlineMs - nowMs, timeoutMs);
   }
@@ -187,7 +210,7 @@ export class CallWindow {
   #isNodeSlow({ calls, hasTimeouts }: Period, tookMs: number): boolean {
     if (hasTimeouts) return false;
     const hasSlowed = tookMs > this.#unqueuedMs + QUEUE_SHARE * USUAL_TIMEOUT_MS;
-    return this.size === this.#sizes.min || (hasSlowed && calls < this.size / 2);
+    return this.#size === this.#sizes.min || (hasSlowed && calls < this.size / 2);
   }
 
   #fits(neededMs: number, leftMs: number, timeoutMs: number): boolean {
@@ -205,7 +228,7 @@ export class CallWindow {
     const wantedMs = Math.max(this.#unqueuedMs, busyMs) + queueShare * limitMs;
     const grownMs = Math.min(timeoutMs, limitMs + addedMs);
     const inFlightMs = Math.min(wantedMs, MAX_IN_FLIGHT_SHARE * grownMs);
-    this.size = Math.max(min, Math.min(max, Math.floor(rate.perMs * inFlightMs)));
+    this.#size = Math.max(min, Math.min(max, Math.floor(rate.perMs * inFlightMs)));
     this.#capacityPerMs = rate.isCapacity && this.#lastRate.isCapacity ? perMs : Infinity;
     if (!rate.isCapacity) this.#shedsBelowMs = this.#shed = 0;
     this.#lastRate = rate;
