@@ -16,6 +16,7 @@ import { ttlOf } from '../values/settings.ts';
 import { compare } from './compares.ts';
 import { holderOperation, putOperation, replaceOperation, rereadOperation } from './operations.ts';
 import { transaction, type Commit } from './transaction.ts';
+import { UpdateBacklog } from './update-backlog.ts';
 import { UpdateTurns, type Holder, type TakeLock } from './update-turns.ts';
 
 type Found = RegistryRecord | undefined;
@@ -62,6 +63,7 @@ export class Updates {
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
   readonly #gates = new Map<ByteString, CallGate>();
+  readonly #backlog: UpdateBacklog;
   readonly #turns: UpdateTurns;
   readonly #closed = sharedController();
   #lacksLevelUntilMs = -Infinity;
@@ -70,6 +72,7 @@ export class Updates {
 
   constructor(calls: RegistryCalls, commit: Commit, takeLock: TakeLock) {
     this.#turns = new UpdateTurns(calls.environment, takeLock);
+    this.#backlog = new UpdateBacklog(calls, this.#gates);
     this.#calls = calls;
     this.#commit = commit;
   }
@@ -80,13 +83,18 @@ export class Updates {
     const requested = this.#calls.deadline(options, 'update');
     // Rejects an invalid TTL also while the key exists.
     ttlOf(options);
+    const rejection = this.#backlog.enter(this.#gates.get(name)?.load ?? 0, requested);
+    if (rejection !== undefined) return await rejection;
     const ownKey = typeof key === 'string' ? key : Uint8Array.from(key);
     const ownOptions = { ...options };
     const gate = this.#gateOf(name);
     // Even a free gate is awaited, so that the writes of this tick are sent before the read.
     const deadline = await (gate.tryEnter()
       ? requested
-      : gate.wait(requested, options.timeout === undefined));
+      : gate.wait(requested, options.timeout === undefined).catch((error: unknown) => {
+          this.#backlog.abandon(requested);
+          throw error;
+        }));
     const update: Update = {
       key: ownKey,
       name,
@@ -104,6 +112,7 @@ export class Updates {
       this.#turns.end(name);
       gate.leave(deadline);
       if (gate.isIdle) this.#gates.delete(name);
+      this.#backlog.leave(deadline);
     }
   }
 
@@ -141,7 +150,8 @@ export class Updates {
       const takesTurn = this.#turns.begin(name);
       if (takesTurn) {
         update.waitsFor = 'backoff';
-        await end.race(this.#turns.take(name, leftMs(), () => end.error === undefined));
+        const turn = this.#turns.take(name, leftMs(), () => end.error === undefined);
+        await this.#backlog.pausedFor(end.race(turn));
       } else if (losses > 1) {
         const delayMs = jitteredBackoffMs(BACKOFF, losses - 2, environment.random());
         await pause(delayMs, environment, end.signal);
@@ -184,7 +194,8 @@ export class Updates {
     const readAtMs = environment.now();
     end.throwIfEnded();
     update.waitsFor = 'change';
-    const value = await end.race(Promise.resolve(before).then(update.change));
+    const changed = Promise.resolve(before).then(update.change);
+    const value = await this.#backlog.pausedFor(end.race(changed));
     if (value === undefined || value === before) return { isFinal: true, record: before };
     update.waitsFor = 'backoff';
     if (before === undefined) {
