@@ -4,7 +4,6 @@ import { FieldReader, FieldWriter } from './tagged-fields.ts';
 import { oneLine } from './printable.ts';
 
 const REASONS = [
-  'absent-member',
   'anonymous',
   'certificate-expired',
   'duplicate-key',
@@ -15,7 +14,6 @@ const REASONS = [
 
 /**
  * Distinguishes causes that share an error code. Later releases may add more.
- * - `absent-member`: `overloaded` while a new level or state machine waits for an unknown member.
  * - `anonymous`: `denied` for a client that has not logged in.
  * - `certificate-expired`: `wrong-certificate` for a certificate or authority that has expired.
  * - `duplicate-key`: `invalid-argument` for a transaction that changes a key twice.
@@ -40,6 +38,17 @@ export interface ErrorFields {
   readonly reason?: ErrorReason;
 }
 
+/** Marks a wait for an absent member, which may last. It is a symbol, since it is not public. */
+const AWAITS_MEMBER = Symbol('awaitsMember');
+
+export function awaitingMember(fields: ErrorFields): ErrorFields {
+  return Object.assign({ [AWAITS_MEMBER]: true }, fields);
+}
+
+export function awaitsMember(fields: ErrorFields | undefined): boolean {
+  return fields !== undefined && AWAITS_MEMBER in fields;
+}
+
 /** The fields of an error that a limit causes. */
 export function limitFields(limit: string, limitValue: number): ErrorFields {
   return { limit, limitValue };
@@ -49,7 +58,15 @@ export function limitFields(limit: string, limitValue: number): ErrorFields {
  * The tag of each field. These numbers go on the wire and into snapshots: add new ones, never
  * change one.
  */
-const Field = { limit: 1, limitValue: 2, retryAfterMs: 3, holder: 4, session: 5, reason: 6 };
+const Field = {
+  limit: 1,
+  limitValue: 2,
+  retryAfterMs: 3,
+  holder: 4,
+  session: 5,
+  reason: 6,
+  awaitsMember: 7,
+};
 const NUMBERS = ['limitValue', 'retryAfterMs', 'holder', 'session'] as const;
 const MAX_NAME_CHARS = 100;
 
@@ -65,6 +82,7 @@ export function writeErrorFields(writer: ByteWriter, fields: ErrorFields): void 
     }
   }
   if (fields.reason !== undefined) record.text(Field.reason, fields.reason);
+  if (awaitsMember(fields)) record.number(Field.awaitsMember, 1);
   writer.bytes(record.finish());
 }
 
@@ -81,5 +99,5 @@ export function readErrorFields(reader: ByteReader): ErrorFields {
   }
   const reason = REASONS.find((known) => known === record.text(Field.reason));
   if (reason !== undefined) fields.reason = reason;
-  return fields;
+  return record.has(Field.awaitsMember) ? awaitingMember(fields) : fields;
 }

@@ -140,19 +140,30 @@ export class RegistryClient implements Registry {
   }
 
   put(key: Key, value: Value | object, options: PutOptions = {}): Promise<RegistryRecord> {
-    return putKey(this.#calls, key, value, options, this.#lockCalls);
+    return (
+      this.#calls.rejection(options) ?? putKey(this.#calls, key, value, options, this.#lockCalls)
+    );
   }
 
   delete(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
-    return changeKey(this.#calls, 'delete', key, options, this.#lockCalls);
+    return (
+      this.#calls.rejection(options) ??
+      changeKey(this.#calls, 'delete', key, options, this.#lockCalls)
+    );
   }
 
   expire(key: Key, ttl: Duration, options: WriteOptions = {}): Promise<boolean> {
-    return expire(this.#commit, this.#calls.link.level ?? 0, key, ttl, options);
+    return (
+      this.#calls.rejection(options) ??
+      expire(this.#commit, this.#calls.link.level ?? 0, key, ttl, options)
+    );
   }
 
   persist(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
-    return changeKey(this.#calls, 'persist', key, options, this.#lockCalls);
+    return (
+      this.#calls.rejection(options) ??
+      changeKey(this.#calls, 'persist', key, options, this.#lockCalls)
+    );
   }
 
   removeTtl(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined> {
@@ -172,7 +183,7 @@ export class RegistryClient implements Registry {
   }
 
   txn(): Transaction<[], []> {
-    return transaction(this.#commit);
+    return transaction(this.#commit, (options) => this.#calls.rejection(options));
   }
 
   compareAndSwap(
@@ -181,15 +192,22 @@ export class RegistryClient implements Registry {
     value: Value | object,
     options: SwapOptions = {},
   ): Promise<SwapOutcome> {
-    return compareAndSwap(this.#commit, key, expected, value, options);
+    return (
+      this.#calls.rejection(options) ?? compareAndSwap(this.#commit, key, expected, value, options)
+    );
   }
 
   putIfAbsent(key: Key, value: Value | object, options: SwapOptions = {}): Promise<SwapOutcome> {
-    return compareAndSwap(this.#commit, key, undefined, value, options);
+    return (
+      this.#calls.rejection(options) ?? compareAndSwap(this.#commit, key, undefined, value, options)
+    );
   }
 
   increment(key: Key, by = 1, options: IncrementOptions = {}): Promise<number> {
-    return increment(this.#commit, this.#calls.link.level ?? 0, key, by, options);
+    return (
+      this.#calls.rejection(options) ??
+      increment(this.#commit, this.#calls.link.level ?? 0, key, by, options)
+    );
   }
 
   update(key: Key, change: Change, options: UpdateOptions = {}): Promise<RegistryRecord> {
@@ -198,7 +216,7 @@ export class RegistryClient implements Registry {
   }
 
   deletePrefix(prefix: Key, options: WriteOptions = {}): Promise<number> {
-    return deletePrefix(this.#commit, prefix, options);
+    return this.#calls.rejection(options) ?? deletePrefix(this.#commit, prefix, options);
   }
 
   compact(revision: number, options?: CallOptions): Promise<void> {

@@ -1,8 +1,9 @@
 /** A client that makes more calls than its cluster can serve. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { awaitingMember, MIB } from '../../src/base/index.ts';
 import { Outage } from '../../src/client/calls/rejections.ts';
-import { HoldfastError } from '../../src/client/index.ts';
+import { HoldfastError, op } from '../../src/client/index.ts';
 import { decodeCommand, MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
 
@@ -21,6 +22,7 @@ const kinds = (ends: string[]) => [...new Set(ends)].toSorted();
 test('[LOAD-1] [LOAD-3] a flood of writes is rejected unsent, but a release is not', async () => {
   const { registry, cluster, time, run } = raisedHarness();
   const lock = await run(registry.lock('held'));
+  const [map, table] = await run(Promise.all([registry.map('map'), registry.table('table')]));
   const pending: Promise<string>[] = [];
   const put = () => endOf(registry.put(`key/${pending.length}`, VALUE));
   // The cluster serves half of the writes, which are too long to be batched.
@@ -33,13 +35,51 @@ test('[LOAD-1] [LOAD-3] a flood of writes is rejected unsent, but a release is n
   }
   many(500, () => pending.push(put()));
   const neverEncoded = { toJSON: () => assert.fail('it was encoded') };
-  pending.push(endOf(registry.put('key/last', neverEncoded)));
-  pending.push(endOf(registry.jobs.queue('mail').add(neverEncoded)));
+  const noKey = 0 as never;
+  const unprepared = [
+    registry.put('key/last', neverEncoded),
+    registry.jobs.queue('mail').add(neverEncoded),
+    registry.putIfAbsent('key/last', neverEncoded),
+    registry.compareAndSwap('key/last', '', neverEncoded),
+    registry.delete(noKey),
+    registry.deletePrefix(noKey),
+    registry.persist(noKey),
+    registry.expire(noKey, '1s'),
+    registry.increment(noKey),
+    registry
+      .txn()
+      .then({ ...op.get('key/last'), encode: neverEncoded.toJSON })
+      .commit(),
+    map.put(noKey, ''),
+    map.remove(noKey),
+    table.store(noKey, ''),
+  ];
+  pending.push(...unprepared.map(endOf));
   await run(lock.unlock());
   const ends = await run(Promise.all(pending));
   assert.deepEqual(kinds(ends), ['ok', 'timeout, not-applied, overloaded']);
   const stored = await run(registry.count({ prefix: 'key/' }));
   assert.equal(stored, ends.filter((end) => end === 'ok').length);
+});
+
+test('[LOAD-1] a burst of large values sends none twice, and a few MiB at a time', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  await run(registry.put('key', ''));
+  const before = cluster.count('put');
+  const value = new Uint8Array(MIB / 4);
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'held' : 'served' });
+  const burst = many(100, () => registry.put('key', value));
+  await time.advance(10);
+  assert.equal(cluster.held.length, 32);
+  cluster.fateOf = () => ({ type: 'served' });
+  for (const respond of cluster.held.splice(0)) respond();
+  await run(Promise.all(burst));
+  assert.equal(cluster.count('put') - before, burst.length);
+
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'held' : 'served' });
+  void Promise.all(many(100, () => endOf(registry.put('key', VALUE))));
+  await time.advance(10);
+  assert.equal(cluster.held.length, 100, 'the window has grown again');
 });
 
 test('[LOAD-1] reads and locks beyond their windows wait, and fail unsent', async () => {
@@ -161,7 +201,7 @@ test('[LOAD-2] one pause of the cluster fails no update that still has time', as
 test('[LEVEL-53] a write that waits for an absent member gives way to a later one', async () => {
   const { registry, cluster, time, run } = raisedHarness();
   await run(registry.put('key', ''));
-  const fields = { retryAfterMs: 200, reason: 'absent-member' } as const;
+  const fields = awaitingMember({ retryAfterMs: 200 });
   cluster.fateOf = (request) =>
     request.type === 'propose' && Buffer.from(request.command).includes('first use')
       ? { type: 'refused', code: 'overloaded', fields }

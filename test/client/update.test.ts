@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
+import { awaitingMember } from '../../src/base/index.ts';
 import { codecs, type RegistryRecord } from '../../src/client/index.ts';
 import { levelForCommand } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
@@ -241,7 +242,7 @@ test('[API-1004] an update needs no permission for the lock of its turns', async
 test('[API-1006] updates ask for level 7, and go on if an absent member blocks it', async () => {
   const { registry, cluster, run } = raisedHarness({}, 6);
   await run(registry.put('n', '0', { ttl: '1h' }));
-  const fields = { retryAfterMs: 200, reason: 'absent-member' } as const;
+  const fields = awaitingMember({ retryAfterMs: 200 });
   let hasAsked = false;
   cluster.fateOf = (request) => {
     if (request.type !== 'propose' || levelForCommand(request.command) <= 6)

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  awaitingMember,
   ByteReader,
   ByteWriter,
   fieldsOf,
@@ -40,7 +41,8 @@ test('[API-901] a quoted name changes no field, though it is the text of another
 });
 
 test('[API-900] fields survive their encoding, and those of later releases are skipped', () => {
-  for (const [, , fields] of RELEASED) {
+  const all = [...RELEASED.map(([, , fields]) => fields), awaitingMember({ retryAfterMs: 200 })];
+  for (const fields of all) {
     const writer = new ByteWriter();
     writeErrorFields(writer, fields);
     assert.deepEqual(readErrorFields(new ByteReader(writer.finish())), fields);

@@ -1,5 +1,5 @@
 /** One write, from its call to its result. */
-import { HoldfastError, type ErrorFields } from '../../base/index.ts';
+import { awaitsMember, HoldfastError, type ErrorFields } from '../../base/index.ts';
 import type { RegistryCommand, SentCommand } from '../../registry/schema/index.ts';
 import { copyOf } from '../link/errors.ts';
 import type { CallOutcome, LinkResult } from '../link/link.ts';
@@ -129,6 +129,10 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     return prepared?.isOrdered === true && prepared.sequence > 0 ? prepared : undefined;
   }
 
+  get bytes(): number {
+    return this.#prepared?.bytes.length ?? 0;
+  }
+
   renew(): boolean {
     const { environment, settings } = this.#calls;
     const { timeoutMs = settings.requestTimeoutMs, maxTimeoutMs } = this.deadline;
@@ -221,7 +225,7 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   failed(reason: unknown): void {
     if (reason instanceof HoldfastError && this.ordered !== undefined) {
       const waitMs = reason.fields?.retryAfterMs;
-      const isInTheWay = reason.fields?.reason === 'absent-member' && !this.#mayAwaitMember();
+      const isInTheWay = awaitsMember(reason.fields) && !this.#mayAwaitMember();
       if (waitMs !== undefined && this.#canWait(waitMs) && !isInTheWay) {
         this.#isInDoubt ||= reason.outcome === 'unknown';
         return this.#sendAfter(waitMs);

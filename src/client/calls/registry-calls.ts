@@ -12,7 +12,6 @@ import {
   decodeCommand,
   decodeResult,
   encodeCommand,
-  encodeQuery,
   isBatchable,
   splitOpened,
   type RegistryCommand,
@@ -20,8 +19,6 @@ import {
   type SessionId,
 } from '../../registry/schema/index.ts';
 import type { DirectReads } from '../../protocol/index.ts';
-import { CallGate } from './call-gate.ts';
-import { REQUEST_WINDOW } from './call-window.ts';
 import { withCaller } from './caller-trace.ts';
 import { isEssential, WORKER_SESSIONS } from './essential-writes.ts';
 import { readResponse } from '../link/errors.ts';
@@ -42,6 +39,7 @@ import { type Applied, resultOf, type QueryResult, unexpectedResult } from './re
 import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
+import { QuerySender } from './query-sender.ts';
 import { RunningFunctions } from './running-functions.ts';
 import { WriteQueue, type Numbered } from './write-queue.ts';
 
@@ -76,8 +74,7 @@ export class RegistryCalls {
   /** The revision in the last response of the current cluster. */
   #lastRevision = 0;
   readonly #writes: WriteQueue;
-  /** Each kind of read has its own window, so that slow ones delay no others. */
-  readonly #reads = new Map<RegistryQuery['type'] | 'local', CallGate>();
+  readonly #queries = new QuerySender(this);
   readonly outage: Outage = new Outage();
   /** The results that `send` has received. */
   readonly #resent = new WeakMap<Prepared, Applied>();
@@ -151,9 +148,18 @@ export class RegistryCalls {
     }
   }
 
-  /** Rejects a new write if it could not finish behind the backlog. */
-  rejection(deadline: CallDeadline): Promise<never> | undefined {
-    return this.#writes.isOverloaded ? this.#writes.rejection(deadline) : undefined;
+  /**
+   * Rejects a new write if it could not finish behind the backlog. Call it before any encoding and
+   * outside of `async` functions: those make a rejection cost half as much as a served write, and
+   * twice the capacity then leaves 0.02 of the rate.
+   */
+  rejection(options: CallOptions | undefined): Promise<never> | undefined {
+    if (!this.#writes.isOverloaded) return undefined;
+    try {
+      return this.#writes.rejection(this.deadline(options));
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /** Finishes a write that opens the own session. Later writes cannot name it, so they wait. */
@@ -247,15 +253,6 @@ export class RegistryCalls {
     );
   }
 
-  #gateOf(kind: RegistryQuery['type'] | 'local'): CallGate {
-    let gate = this.#reads.get(kind);
-    if (gate === undefined) {
-      const error = () => this.outage.rejection('overloaded', 'read');
-      this.#reads.set(kind, (gate = new CallGate(this.environment, REQUEST_WINDOW, error)));
-    }
-    return gate;
-  }
-
   /** Encodes an attempt of a command, which the registry executes only after the write `after`. */
   encode(
     command: RegistryCommand,
@@ -339,7 +336,7 @@ export class RegistryCalls {
       joins: prepared.sequence > 0 && isBatchable(prepared.command),
       isOrdered,
       isEssential: isEssential(prepared.command, prepared.session),
-      timeoutMs: this.#leftMs(deadline),
+      timeoutMs: Math.max(1, deadline.deadlineMs - this.environment.now()),
       deadline,
       signal: deadline.signal,
     };
@@ -411,37 +408,7 @@ export class RegistryCalls {
     read: (result: QueryResult) => T | Promise<T>,
     minRevision?: number,
   ): Promise<T> {
-    const responded = new Promise<T>((resolve, reject) => {
-      const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
-      const { signal } = deadline;
-      const gate = this.#gateOf(consistency === 'local' ? consistency : query.type);
-      const outcome: CallOutcome = {
-        onResponse: ({ response }) => {
-          if (consistency !== 'local') this.outage.end();
-          gate.leave(deadline);
-          try {
-            if (response.type !== 'ok') throw unexpectedResult(response.type);
-            resolve(read(this.read(response.payload)));
-          } catch (error) {
-            reject(error);
-          }
-        },
-        failed: (error) => {
-          this.outage.note(error);
-          gate.leave(deadline);
-          reject(error);
-        },
-      };
-      const send = (admitted: CallDeadline): void => {
-        deadline = admitted;
-        const timeoutMs = this.#leftMs(deadline);
-        const call = { request, repeatable: true, minRevision, timeoutMs, deadline, signal };
-        this.link.begin(call, outcome);
-      };
-      if (gate.tryEnter()) send(deadline);
-      else gate.wait(deadline).then(send, reject);
-    });
-    return withCaller(responded);
+    return this.#queries.send(query, consistency, deadline, read, minRevision);
   }
 
   /** Decodes a node's response to a query. Throws if the query was rejected. */
@@ -460,10 +427,6 @@ export class RegistryCalls {
     const deadline = this.deadline(options, 'read');
     const result = await this.query({ type: 'stats' }, consistencyOf(options), deadline);
     return resultOf(result, 'stats').stats.revision;
-  }
-
-  #leftMs({ deadlineMs }: CallDeadline): number {
-    return Math.max(1, deadlineMs - this.environment.now());
   }
 
   noteRevision(revision: number): void {

@@ -25,6 +25,8 @@ export interface QueuedWrite {
   readonly machine: string | undefined;
   /** The write's number, if it has one and the registry checks its order. */
   readonly ordered: Numbered | undefined;
+  /** The length of the attempt that `prepare` has encoded. */
+  readonly bytes: number;
   /** Whether the registry rejects `abandoned` once it has executed this write. */
   supersedes(abandoned: Numbered): boolean;
   /** Encodes the next attempt. Returns false if the write has failed, or no number is free. */
@@ -48,6 +50,8 @@ export class Place {
   state: 'held' | 'ready' | 'sent' | 'left' = 'held';
   /** The round in which the write was last sent. */
   round = -1;
+  /** The length of that attempt. */
+  bytes = 0;
   wasHeld = false;
   /** Since when the write has waited for the window. */
   waitsSinceMs: number | undefined = undefined;
@@ -93,6 +97,7 @@ export class WriteQueue {
   #predecessor: Place | undefined = undefined;
   /** The number of places before the cursor. */
   #inFlight = 0;
+  #bytesInFlight = 0;
   /** Limits `#inFlight` once a write has come back twice, and grows with each finished write. */
   #maxInFlight = Infinity;
   #isAdvancing = false;
@@ -222,7 +227,7 @@ export class WriteQueue {
     previous.next = next;
     next.previous = previous;
     place.previous = place.next = place;
-    if (place.round === this.#round) this.#inFlight--;
+    if (place.round === this.#round) this.#addInFlight(-1, -place.bytes);
     if (this.#cursor === place) this.#cursor = next;
     if (this.#predecessor === place) {
       this.#predecessor = hasSucceeded ? undefined : this.#lastOrdered(previous);
@@ -276,7 +281,8 @@ export class WriteQueue {
     if (hasWaited) place.sentAtMs = this.#environment.now();
     place.state = 'sent';
     place.round = this.#round;
-    this.#inFlight++;
+    place.bytes = write.bytes;
+    this.#addInFlight(1, place.bytes);
     this.#cursor = place.next;
     write.send();
     // The link may have rejected the write at once.
@@ -334,7 +340,13 @@ export class WriteQueue {
     this.#round++;
     this.#cursor = this.#end.next;
     this.#predecessor = undefined;
-    this.#inFlight = 0;
+    this.#addInFlight(-this.#inFlight, -this.#bytesInFlight);
+  }
+
+  #addInFlight(writes: number, bytes: number): void {
+    this.#inFlight += writes;
+    this.#bytesInFlight += bytes;
+    this.#window.carries(this.#inFlight, this.#bytesInFlight);
   }
 
   /** Ends a write at its deadline or by its signal, unless it is sent first. */

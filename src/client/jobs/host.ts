@@ -49,7 +49,7 @@ export function hostOf(calls: RegistryCalls): JobsHost {
     requestTimeoutMs,
     label: program ? `${program.name} (pid ${program.pid} on ${program.host})` : settings.name,
     machine: machine(JOBS),
-    rejection: (options) => calls.rejection(calls.deadline(options, 'write')),
+    rejection: (options) => calls.rejection(options),
     watch: (name, from, signal) => machine(name).watch({ topic: '', from, signal }),
     async openSession(label) {
       const session = await calls.sessions.open({ label });

@@ -44,9 +44,6 @@ export function putKey(
 ): Promise<RegistryRecord> {
   try {
     const deadline = calls.deadline(options, 'put');
-    // In a flood, encoding the rejected puts would cost a quarter of the rate.
-    const rejection = calls.rejection(deadline);
-    if (rejection !== undefined) return rejection;
     const plain = {
       type: 'put',
       key: encodeKey(key),

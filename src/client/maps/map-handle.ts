@@ -117,7 +117,11 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
     return found;
   }
 
-  async put(key: string, value: In, options: WriteOptions = {}): Promise<MapEntry<Out>> {
+  put(key: string, value: In, options: WriteOptions = {}): Promise<MapEntry<Out>> {
+    return this.#opened.opening.access.calls.rejection(options) ?? this.#put(key, value, options);
+  }
+
+  async #put(key: string, value: In, options: WriteOptions): Promise<MapEntry<Out>> {
     this.#open();
     const { opening, values, prune } = this.#opened;
     const encodedKey = encodeMapKey(key);
@@ -129,7 +133,11 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
     return entry;
   }
 
-  async remove(key: string, options: WriteOptions = {}): Promise<boolean> {
+  remove(key: string, options: WriteOptions = {}): Promise<boolean> {
+    return this.#opened.opening.access.calls.rejection(options) ?? this.#remove(key, options);
+  }
+
+  async #remove(key: string, options: WriteOptions): Promise<boolean> {
     this.#open();
     const removing = this.#opened.opening.access.remove(encodeMapKey(key), this.#acting(options));
     const { removed, revision } = await this.#closingIfGone(removing);

@@ -61,7 +61,11 @@ export class TableHandle implements Table {
     this.#session = opened.session;
   }
 
-  async store(key: Key, value: Value | object, options: StoreOptions = {}): Promise<StoreOutcome> {
+  store(key: Key, value: Value | object, options: StoreOptions = {}): Promise<StoreOutcome> {
+    return this.#calls.rejection(options) ?? this.#store(key, value, options);
+  }
+
+  async #store(key: Key, value: Value | object, options: StoreOptions): Promise<StoreOutcome> {
     knownOptions('store', options);
     const { connect } = options;
     knownOptions('connect', connect);

@@ -113,32 +113,41 @@ export type Commit = (
   deadline?: CallDeadline,
 ) => Promise<TxnBranchResult & { readonly revision: number }>;
 
+/** See `RegistryCalls.rejection`. */
+type Rejection = (options: WriteOptions) => Promise<never> | undefined;
+
 class SentByCommit<Then extends Operations, Else extends Operations> implements Transaction<
   Then,
   Else
 > {
   readonly #branches: BranchBuilder<Then, Else>;
   readonly #commit: Commit;
+  readonly #rejection: Rejection | undefined;
 
-  constructor(builder: BranchBuilder<Then, Else>, commit: Commit) {
+  constructor(builder: BranchBuilder<Then, Else>, commit: Commit, rejection?: Rejection) {
     this.#branches = builder;
     this.#commit = commit;
+    this.#rejection = rejection;
   }
 
   if(...comparisons: readonly Comparison[]): SentByCommit<Then, Else> {
-    return new SentByCommit(this.#branches.withIf(comparisons), this.#commit);
+    return new SentByCommit(this.#branches.withIf(comparisons), this.#commit, this.#rejection);
   }
 
   // oxlint-disable-next-line unicorn/no-thenable -- the usual name; awaiting is rejected
   then<More extends Operations>(...operations: More): SentByCommit<[...Then, ...More], Else> {
-    return new SentByCommit(this.#branches.withThen(operations), this.#commit);
+    return new SentByCommit(this.#branches.withThen(operations), this.#commit, this.#rejection);
   }
 
   else<More extends Operations>(...operations: More): SentByCommit<Then, [...Else, ...More]> {
-    return new SentByCommit(this.#branches.withElse(operations), this.#commit);
+    return new SentByCommit(this.#branches.withElse(operations), this.#commit, this.#rejection);
   }
 
-  async commit(options: WriteOptions = {}): Promise<TransactionOutcome<Then, Else>> {
+  commit(options: WriteOptions = {}): Promise<TransactionOutcome<Then, Else>> {
+    return this.#rejection?.(options) ?? this.#send(options);
+  }
+
+  async #send(options: WriteOptions): Promise<TransactionOutcome<Then, Else>> {
     knownOptions('write', options);
     const builder = this.#branches;
     const encode = (defaultTtlMs: number, level: number): TxnCommand => {
@@ -169,8 +178,8 @@ export function branches(): Branches<[], []> {
   return new BranchBuilder<[], []>([], [], []);
 }
 
-export function transaction(commit: Commit): Transaction<[], []> {
-  return new SentByCommit(new BranchBuilder<[], []>([], [], []), commit);
+export function transaction(commit: Commit, rejection?: Rejection): Transaction<[], []> {
+  return new SentByCommit(new BranchBuilder<[], []>([], [], []), commit, rejection);
 }
 
 /**

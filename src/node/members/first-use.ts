@@ -1,5 +1,5 @@
 /** Activates a service's new level or state machine for the first command that needs it. */
-import { HoldfastError } from '../../base/index.ts';
+import { awaitingMember, HoldfastError } from '../../base/index.ts';
 import type { ClusterLevel } from './cluster-level.ts';
 import type { MachineVersions } from './machine-versions.ts';
 import type { CommandNeeds, ServiceUpgrades } from '../runtime/service-upgrades.ts';
@@ -77,7 +77,8 @@ export class FirstUse {
     const absent = level.unreachable(level.members());
     const why = absent ? `${absent}: start it again, or replace it by a new replica` : BUSY;
     const mayLast = absent !== undefined && !level.awaitsSpares;
-    const fields = { retryAfterMs: RETRY_MS, ...(mayLast && { reason: 'absent-member' as const }) };
+    const retry = { retryAfterMs: RETRY_MS };
+    const fields = mayLast ? awaitingMember(retry) : retry;
     return new HoldfastError('overloaded', `${rule}; ${why}`, { fields });
   }
 }

@@ -1,0 +1,85 @@
+/** Sends the queries of a client through their windows. */
+import type { Consistency } from '../../base/index.ts';
+import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
+import type { CallOutcome, Link } from '../link/link.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { CallGate } from './call-gate.ts';
+import { REQUEST_WINDOW } from './call-window.ts';
+import { withCaller } from './caller-trace.ts';
+import type { Outage } from './rejections.ts';
+import { unexpectedResult, type QueryResult } from './results.ts';
+
+type Kind = RegistryQuery['type'] | 'local';
+
+/** The members of `RegistryCalls` that a query uses. */
+interface QueryHost {
+  readonly link: Link;
+  readonly environment: ClientEnvironment;
+  readonly outage: Outage;
+  read(payload: Uint8Array): QueryResult;
+}
+
+export class QuerySender {
+  readonly #calls: QueryHost;
+  /** Each kind of read has its own window, so that slow ones delay no others. */
+  readonly #gates = new Map<Kind, CallGate>();
+
+  constructor(calls: QueryHost) {
+    this.#calls = calls;
+  }
+
+  /** See `RegistryCalls.queryFor`. */
+  send<T>(
+    query: RegistryQuery,
+    consistency: Consistency,
+    deadline: CallDeadline,
+    read: (result: QueryResult) => T | Promise<T>,
+    minRevision?: number,
+  ): Promise<T> {
+    const gate = this.#gateOf(consistency === 'local' ? consistency : query.type);
+    const rejection = gate.rejection(deadline);
+    if (rejection !== undefined) return rejection;
+    const calls = this.#calls;
+    const responded = new Promise<T>((resolve, reject) => {
+      const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
+      const { signal } = deadline;
+      const outcome: CallOutcome = {
+        onResponse: ({ response }) => {
+          if (consistency !== 'local') calls.outage.end();
+          gate.leave(deadline);
+          try {
+            if (response.type !== 'ok') throw unexpectedResult(response.type);
+            resolve(read(calls.read(response.payload)));
+          } catch (error) {
+            reject(error);
+          }
+        },
+        failed: (error) => {
+          calls.outage.note(error);
+          gate.leave(deadline);
+          reject(error);
+        },
+      };
+      const send = (admitted: CallDeadline): void => {
+        deadline = admitted;
+        const timeoutMs = Math.max(1, deadline.deadlineMs - calls.environment.now());
+        const call = { request, repeatable: true, minRevision, timeoutMs, deadline, signal };
+        calls.link.begin(call, outcome);
+      };
+      if (gate.tryEnter()) send(deadline);
+      else gate.wait(deadline).then(send, reject);
+    });
+    return withCaller(responded);
+  }
+
+  #gateOf(kind: Kind): CallGate {
+    let gate = this.#gates.get(kind);
+    if (gate === undefined) {
+      const { environment, outage } = this.#calls;
+      const error = () => outage.rejection('overloaded', 'read');
+      this.#gates.set(kind, (gate = new CallGate(environment, REQUEST_WINDOW, error)));
+    }
+    return gate;
+  }
+}
