@@ -8,6 +8,7 @@ import type { Figures } from '../measure/figures.ts';
 import type { OverloadCall, OverloadRequest } from './spec.ts';
 
 const KEYS = 1_000;
+const LARGE_VALUE = 'x'.repeat(20_000);
 const MAX_RECOVERY_MS = 40_000;
 
 const { library }: { library: string } = JSON.parse(process.argv[2] ?? '');
@@ -19,11 +20,14 @@ let calls = 0;
 let runs = 0;
 
 const nothing = async (): Promise<void> => undefined;
+const addOne = (record?: Library.RegistryRecord): string => String(Number(record?.text() ?? 0) + 1);
 const CALLS: Record<OverloadCall, () => Promise<unknown>> = {
   put: () => registry.put(`key/${calls++ % KEYS}`, 'value'),
+  'put of 20 KB': () => registry.put(`key/${calls++ % KEYS}`, LARGE_VALUE),
   'many locks': () => registry.withLock(`lock/${calls++}`, nothing),
   'one lock': () => registry.withLock('lock', { wait: '5s' }, nothing),
-  update: () => registry.update('total', (record) => String(Number(record?.text() ?? 0) + 1)),
+  update: () => registry.update('total', addOne),
+  'update of many keys': () => registry.update(`total/${calls++ % KEYS}`, addOne),
   jobs: () => queue.add(calls++),
 };
 

@@ -1,6 +1,14 @@
 /** The messages between the row `overload` and its processes. */
 
-export const OVERLOAD_CALLS = ['put', 'many locks', 'one lock', 'update', 'jobs'] as const;
+export const OVERLOAD_CALLS = [
+  'put',
+  'many locks',
+  'put of 20 KB',
+  'one lock',
+  'update',
+  'update of many keys',
+  'jobs',
+] as const;
 export type OverloadCall = (typeof OVERLOAD_CALLS)[number];
 
 /** The response to `role` is that of the own node. All others are `Figures`. */
