@@ -4,13 +4,21 @@ import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { HoldfastError } from '../../src/client/index.ts';
 import { decodeResult, encodeCommand, type SessionId } from '../../src/registry/index.ts';
-import { failure, harness } from './support/harness.ts';
+import { failure, harness, type Harness } from './support/harness.ts';
+
+function lowerLimits(cluster: Harness['cluster'], limits: Record<string, number>) {
+  const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
+  cluster.registry.levelRaised(NEWEST_LEVEL, { index: 1, term: 1, time: 0 });
+  cluster.apply(encodeCommand(header, { type: 'changeLimits', limits }));
+}
 
 test("[LOCK-102] a lock waits for space in its session's window of results", async () => {
   const { time, cluster, registry } = harness({ requestTimeout: '60s' });
+  // A client by itself stays below the default limit.
+  lowerLimits(cluster, { maxWindowBytes: 2 * 1_048_576 });
   await time.until(registry.put('warm', ''));
   const large = new Uint8Array(1_048_576);
-  const writes = Array.from({ length: 40 }, (_, i) => registry.put(`k${i}`, large));
+  const writes = Array.from({ length: 6 }, (_, i) => registry.put(`k${i}`, large));
   const lock = registry.lock('n');
   await time.until(Promise.all(writes));
   assert.equal((await time.until(lock)).name, 'n');
@@ -20,9 +28,7 @@ test("[LOCK-102] a lock waits for space in its session's window of results", asy
 
 test('[LOCK-102] so does a write whose number is too far above the acknowledged ones', async () => {
   const { time, cluster, registry } = harness();
-  const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
-  cluster.registry.levelRaised(NEWEST_LEVEL, { index: 1, term: 1, time: 0 });
-  cluster.apply(encodeCommand(header, { type: 'changeLimits', limits: { maxWindow: 16 } }));
+  lowerLimits(cluster, { maxWindow: 16 });
   await time.until(registry.put('warm', ''));
   const writes = Array.from({ length: 100 }, (_, i) => registry.put(`k${i}`, ''));
   await time.until(Promise.all(writes));
