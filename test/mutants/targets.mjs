@@ -9,6 +9,7 @@ export const GROUPS = {
   retries: [
     'src/base/backoff',
     'src/client/calls/retry-with-backoff',
+    'src/client/calls/query-sender',
     'src/client/calls/registry-calls',
     'src/client/calls/write-sequencer',
     'src/client/link/retrying-link',

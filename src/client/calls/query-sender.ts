@@ -2,7 +2,7 @@
 import type { Consistency } from '../../base/index.ts';
 import { encodeQuery, type RegistryQuery } from '../../registry/schema/index.ts';
 import type { CallOutcome, Link } from '../link/link.ts';
-import type { CallDeadline } from '../time/call-deadline.ts';
+import { timeoutUntil, type CallDeadline } from '../time/call-deadline.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { CallGate } from './call-gate.ts';
 import { REQUEST_WINDOW } from './call-window.ts';
@@ -63,7 +63,7 @@ export class QuerySender {
       };
       const send = (admitted: CallDeadline): void => {
         deadline = admitted;
-        const timeoutMs = Math.max(1, deadline.deadlineMs - calls.environment.now());
+        const timeoutMs = timeoutUntil(deadline, calls.environment);
         const call = { request, repeatable: true, minRevision, timeoutMs, deadline, signal };
         calls.link.begin(call, outcome);
       };

@@ -36,7 +36,7 @@ import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions, FirstOutcome } from './acting-session.ts';
 import { Outage } from './rejections.ts';
 import { type Applied, resultOf, type QueryResult, unexpectedResult } from './results.ts';
-import { deadlineIn, type CallDeadline } from '../time/call-deadline.ts';
+import { deadlineIn, timeoutUntil, type CallDeadline } from '../time/call-deadline.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 import { isWindowFull, ProposalCall, type InDoubtHandler, type Prepared } from './proposal-call.ts';
 import { QuerySender } from './query-sender.ts';
@@ -336,7 +336,7 @@ export class RegistryCalls {
       joins: prepared.sequence > 0 && isBatchable(prepared.command),
       isOrdered,
       isEssential: isEssential(prepared.command, prepared.session),
-      timeoutMs: Math.max(1, deadline.deadlineMs - this.environment.now()),
+      timeoutMs: timeoutUntil(deadline, this.environment),
       deadline,
       signal: deadline.signal,
     };

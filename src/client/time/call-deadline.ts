@@ -40,6 +40,11 @@ export function deadlineIn(
   return deadline;
 }
 
+/** Returns the timeout of a request that must end with its call. */
+export function timeoutUntil({ deadlineMs }: CallDeadline, environment: ClientEnvironment): number {
+  return Math.max(1, deadlineMs - environment.now());
+}
+
 /** Returns the deadline of a request that a call sends now, for a share of its remaining time. */
 export function partOf(call: CallDeadline, nowMs: number, share = 1): CallDeadline {
   const leftMs = call.deadlineMs - nowMs;
