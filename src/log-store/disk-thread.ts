@@ -25,8 +25,11 @@ type Failure = { readonly message: string };
 const ABSENT = 0;
 const READY = 1;
 const BUSY = 2;
-/** A longer write goes in a message. Pages of this memory cost nothing until they are used. */
-const SHARED_BYTES = 2 * 1024 * 1024;
+/**
+ * A longer write goes in a message, for which it is copied into new memory. With 2 MiB, that made
+ * puts of 64 KiB a fifth slower. Pages of this memory cost nothing until they are used.
+ */
+const SHARED_BYTES = 16 * 1024 * 1024;
 
 /** The source is text, so that a program's bundle needs no second file. */
 const SOURCE = `

@@ -89,7 +89,7 @@ test('[BUSY-8] the thread reports results after the wait too, and errors with co
 test('[BUSY-20] the thread takes writes that exceed its shared memory', async (t) => {
   const { path, file } = newFile(t);
   const thread = await readyThread();
-  const bytes = randomBytes(3_000_000);
+  const bytes = randomBytes(17_000_000);
   await thread.write({ file, bytes: bytes.subarray(1), at: 1, syncs: false }, 0);
   await thread.write({ file, bytes: bytes.subarray(0, 1), at: 0, syncs: false }, 0);
   assert.ok(readFileSync(path).equals(bytes));
