@@ -26,18 +26,25 @@ function server({ isPatient = false } = {}) {
     if (gate.tryEnter()) start(deadline);
     else gate.wait(deadline, isPatient).then(start, () => tally.rejected++);
   };
+  const respond = (count: number) => {
+    for (const deadline of started.splice(0, count)) {
+      const isLate = time.now() >= deadline.deadlineMs || deadline.signal?.aborted === true;
+      tally[isLate ? 'late' : 'served']++;
+      gate.leave(deadline);
+    }
+  };
   const run = async (forMs: number, callsPerStep = 0, each = () => call()) => {
     for (let ms = 0; ms < forMs; ms += STEP_MS) {
       for (let i = 0; i < callsPerStep; i++) each();
       await time.advance(STEP_MS);
-      for (const deadline of started.splice(0, SERVED_PER_STEP)) {
-        const isLate = time.now() >= deadline.deadlineMs || deadline.signal?.aborted === true;
-        tally[isLate ? 'late' : 'served']++;
-        gate.leave(deadline);
-      }
+      respond(SERVED_PER_STEP);
     }
   };
-  return { tally, signalAfter, call, run };
+  const stall = async (forMs: number) => {
+    await time.advance(forMs);
+    respond(started.length);
+  };
+  return { time, gate, tally, signalAfter, call, run, stall };
 }
 
 for (const isPatient of [false, true]) {
@@ -72,4 +79,41 @@ test('[LOAD-2] signals that abort at the end of their request limit no other cal
   for (let i = 0; i < 3_000; i++) call(signalAfter(4_000));
   await run(3_100);
   assert.deepEqual(tally, { served: 3_064, late: 0, rejected: 0 });
+});
+
+/** A flood whose callers cancel their timers, so only calls that fail show their time. */
+async function floodUntilAllHaveFailed() {
+  const running = server();
+  const left = new Error('the caller has left');
+  const flood = (ms: number) =>
+    running.run(ms, 2 * SERVED_PER_STEP, () => running.call(running.signalAfter(1_000, left)));
+  await flood(4_000);
+  await running.stall(1_000);
+  assert.equal(running.gate.load, 0);
+  return { ...running, flood };
+}
+
+test('[LOAD-1] a flood stays known after a long iteration has ended all its calls', async () => {
+  const { tally, flood } = await floodUntilAllHaveFailed();
+  const before = { ...tally };
+  await flood(4_000);
+  assert.deepEqual([tally.served - before.served, tally.late - before.late], [4_000, 0]);
+});
+
+test('[LOAD-2] a burst with longer signals completes a second after a flood', async () => {
+  const { tally, signalAfter, call, run } = await floodUntilAllHaveFailed();
+  await run(1_000);
+  const before = { ...tally };
+  for (let i = 0; i < 3_000; i++) call(signalAfter(4_000));
+  await run(3_100);
+  assert.deepEqual(tally, { ...before, served: before.served + 3_000 });
+});
+
+test("[LOAD-2] the time that a busy process adds does not shorten a signal's time", async () => {
+  const { time, gate, signalAfter, call, run } = server();
+  await run(4_000, 2 * SERVED_PER_STEP, () => call(signalAfter(3_000)));
+  while (gate.load > 200) await run(STEP_MS);
+  assert.ok(gate.load > 128);
+  const deadline = { deadlineMs: time.now() + 15_000, timeoutMs: 15_000, addedMs: 10_000 };
+  assert.equal(gate.rejection({ ...deadline, signal: signalAfter(3_000) }), undefined);
 });

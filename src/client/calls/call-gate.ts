@@ -53,7 +53,7 @@ export class CallGate {
   /** Starts a call if the window has capacity. Otherwise the caller must `wait`. */
   tryEnter(): boolean {
     if (this.#load >= this.#window.size) return false;
-    this.#load++;
+    if (this.#load++ === 0) this.#window.resume();
     this.#inFlight++;
     return true;
   }

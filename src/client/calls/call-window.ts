@@ -90,6 +90,8 @@ export class CallWindow {
   #shedsBelowMs = 0;
   /** The number of new calls that were shed. */
   #shed = 0;
+  /** When a call last failed in an overload; undefined if none has. */
+  #failedAtMs: number | undefined = undefined;
 
   constructor(environment: ClientEnvironment, sizes: WindowSizes) {
     this.#environment = environment;
@@ -116,9 +118,14 @@ export class CallWindow {
     this.#sizeByBytes = bytes === 0 ? Infinity : Math.ceil((calls * MAX_BYTES) / bytes);
   }
 
+  /** Call it when a call enters an empty window. */
+  resume(): void {
+    if (this.#failedAtMs !== undefined) this.#rest();
+  }
+
   /** Records the end of a call that says nothing about the rate. */
   dropped(load: number, deadline?: CallDeadline): void {
-    if (load === 0) this.#reset();
+    if (load === 0) this.#rest();
     else if (deadline && this.#period) this.#aborts.note(deadline, this.#environment.now());
   }
 
@@ -138,7 +145,7 @@ export class CallWindow {
   ended(load: number, deadline: CallDeadline, sentAtMs: number | undefined): void {
     const { min } = this.#sizes;
     if (this.#period === undefined && load < min) return;
-    if (load === 0) return this.#reset();
+    if (load === 0) return this.#rest();
     const nowMs = this.#environment.now();
     const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
     // The deadline of an internal call does not show when it began.
@@ -154,6 +161,7 @@ export class CallWindow {
       // No call takes its place, since the node may still have to apply it.
       this.#size = Math.max(min, Math.min(this.size - 1, load));
       period.hasTimeouts = true;
+      if (this.isSaturated) this.#failedAtMs = nowMs;
       return;
     }
     const calls = Math.max(PERIOD_CALLS, Math.min(period.calls, this.size));
@@ -172,10 +180,12 @@ export class CallWindow {
    */
   mayWait(load: number, deadline: CallDeadline): boolean {
     const { addedMs = 0 } = deadline;
-    const timeoutMs = this.endOf(deadline) - addedMs - this.#environment.now();
+    const nowMs = this.#environment.now();
+    const timeoutMs = Math.min(this.endOf(deadline), deadline.deadlineMs - addedMs) - nowMs;
     const waitMs = (load - this.size) / this.#capacityPerMs;
     if (timeoutMs < this.#shedsBelowMs && waitMs > SHEDDING_SHARE * timeoutMs) {
       this.#shed++;
+      this.#failedAtMs = nowMs;
       return false;
     }
     if (this.#sizes.isErratic === true) return true;
@@ -234,9 +244,21 @@ export class CallWindow {
     this.#lastRate = rate;
   }
 
+  /**
+   * An empty window forgets its load, unless calls have just failed. A long iteration can end a
+   * whole queue at once, and the flood would then have to be learned again.
+   */
+  #rest(): void {
+    if (this.#failedAtMs !== undefined) {
+      const keptMs = PERIOD_MS + (this.#environment.iterationMs?.() ?? 0);
+      if (this.#environment.now() - this.#failedAtMs < keptMs) return;
+    }
+    this.#reset();
+  }
+
   #reset(): void {
     this.#adjustTo(UNKNOWN, Infinity);
-    this.#period = undefined;
+    this.#period = this.#failedAtMs = undefined;
     this.#aborts.reset();
   }
 }

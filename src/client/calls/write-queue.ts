@@ -165,7 +165,7 @@ export class WriteQueue {
   /** Appends a place. It blocks those behind it until `release` or `leave` is called. */
   enter(place: Place): void {
     const next = this.#entrance;
-    this.#length++;
+    if (this.#length++ === 0) this.#window.resume();
     place.next = next;
     place.previous = next.previous;
     next.previous.next = place;

@@ -25,6 +25,7 @@ export class UpdateBacklog {
 
   /** Counts a new update behind `ahead` others of its key, or rejects it. */
   enter(ahead: number, deadline: CallDeadline): Promise<never> | undefined {
+    if (this.#updates === 0) this.#window.resume();
     if (!this.#mayWait(ahead, deadline)) return this.#rejections.later();
     this.#updates++;
     return undefined;
