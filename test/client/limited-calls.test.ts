@@ -117,3 +117,16 @@ test("[LOAD-2] the time that a busy process adds does not shorten a signal's tim
   const deadline = { deadlineMs: time.now() + 15_000, timeoutMs: 15_000, addedMs: 10_000 };
   assert.equal(gate.rejection({ ...deadline, signal: signalAfter(3_000) }), undefined);
 });
+
+test('[LOAD-1] one measured rate rejects new calls once a waiting call has been late', async () => {
+  const { time, gate, tally, call, run } = server();
+  for (let i = 0; i < 850; i++) call();
+  call(undefined, 800);
+  for (let i = 0; i < 1_000; i++) call();
+  await run(800);
+  assert.equal(tally.rejected, 1);
+  const deadline = { deadlineMs: time.now() + 400, timeoutMs: 400, signal: undefined };
+  const rejection = gate.rejection(deadline)?.catch(({ code }) => code);
+  await run(100);
+  assert.equal(await rejection, 'timeout');
+});

@@ -103,7 +103,7 @@ export class CallWindow {
     return Math.min(this.#size, this.#sizeByBytes);
   }
 
-  /** Whether calls have had to wait for a second or more. */
+  /** Whether calls have had to wait for a second or more, or for too long. */
   get isSaturated(): boolean {
     return this.#capacityPerMs < Infinity;
   }
@@ -225,6 +225,8 @@ export class CallWindow {
 
   #fits(neededMs: number, leftMs: number, timeoutMs: number): boolean {
     if (neededMs < leftMs) return true;
+    // The overload is now certain. In a process that it fills, a second rate may take seconds.
+    if (!this.isSaturated && this.#lastRate.isCapacity) this.#capacityPerMs = this.#lastRate.perMs;
     this.#shedsBelowMs = Math.max(this.#shedsBelowMs, MARGIN * timeoutMs);
     return false;
   }
