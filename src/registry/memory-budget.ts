@@ -118,8 +118,22 @@ export class MemoryBudget {
     const { memory } = this.#state.store;
     const { live, history } = memory;
     const heap = memory.heapBytes - live.heapBytes - history.heapBytes - memory.resultBytes;
-    const values = memory.valueBytes - live.valueBytes - history.valueBytes;
-    return this.#exceeds(GARBAGE_SHARE, heap, values);
+    return this.#exceeds(GARBAGE_SHARE, heap, this.#garbageValueBytes);
+  }
+
+  /**
+   * The share of the limit up to which a leader admits writes. A snapshot can keep compacted values
+   * for seconds, which must not fail writes whose data fit. The heap gets no such reserve, because
+   * it may be nearly full. This differs between replicas, like `hasMuchGarbage`.
+   */
+  get shareWithGarbage(): number {
+    if (this.limit === undefined) return 1;
+    return Math.min(1 + this.#garbageValueBytes / this.limit.totalBytes, TTLS_SHARE);
+  }
+
+  get #garbageValueBytes(): number {
+    const { valueBytes, live, history } = this.#state.store.memory;
+    return valueBytes - live.valueBytes - history.valueBytes;
   }
 
   #exceeds(share: number, heapBytes: number, valueBytes: number): boolean {

@@ -93,6 +93,29 @@ test('[SRV-60] a full state takes what frees memory, and sessions to do so', () 
   assert.equal(growth(rig, OPEN, -0.1 * LIMIT), undefined, 'not without end');
 });
 
+test('[SRV-60] compacted values that a snapshot keeps fail no write, up to a bound', () => {
+  const rig = new Rig();
+  rig.raise();
+  rig.do({ type: 'setMemoryLimit', limit: { heapBytes: LIMIT, totalBytes: LIMIT } });
+  const { memory } = rig.machine;
+  const value = 'x'.repeat(10_000);
+  const command = { ...put('k'), value: bytes(value), lock: false } as const;
+  const fits = () => growth(rig, command, LIMIT - memory.heapBytes - memory.valueBytes);
+  const snapshot = rig.machine.snapshotChunks()[Symbol.iterator]();
+  snapshot.next();
+  let puts = 0;
+  for (; puts < 100 && fits() !== undefined; puts++) {
+    rig.put('k', value);
+    rig.do({ type: 'compact', revision: rig.machine.view.revision });
+    rig.machine.feed.skipEvents();
+  }
+  assert.ok(memory.valueBytes > LIMIT, `rejected after ${puts} puts`);
+  assert.ok(memory.heapBytes + memory.valueBytes < 1.45 * LIMIT);
+  while (snapshot.next().done !== true);
+  rig.machine.freeMemory();
+  assert.ok(fits()! > 0);
+});
+
 test('[SRV-60] a full state repeats the result of a write that it took before', () => {
   const rig = new Rig();
   const opened = rig.do(OPEN);

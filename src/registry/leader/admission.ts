@@ -35,7 +35,8 @@ export function growthWithin(
   const { command, header } = decoded;
   if (command.type === 'joined') return growthOfAll(state, command.commands, left, limit);
   const growth = growthOf(state, command);
-  const reserve = (shareFor(state, command) - 1) * limit;
+  const share = Math.max(shareFor(state, command), state.budget.shareWithGarbage);
+  const reserve = (share - 1) * limit;
   const fits = growth <= Math.max(0, left + reserve) || fitsReserve(state, command, limit);
   return fits || state.hasResultFor(header) ? growth : undefined;
 }
