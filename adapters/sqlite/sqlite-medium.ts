@@ -47,6 +47,16 @@ const JOURNAL_RECORD = 'journal';
 const NEEDED = Buffer.from('needed');
 const MOVED = Buffer.from('moved');
 
+/**
+ * This must be one call of the driver. A Worker can be terminated between two calls, and the driver
+ * then closes the database, which would delete a WAL that is still marked as needed.
+ */
+const CHECKPOINT = `
+  REPLACE INTO record VALUES ('${JOURNAL_RECORD}', x'${NEEDED.toString('hex')}');
+  PRAGMA wal_checkpoint(PASSIVE);
+  REPLACE INTO record VALUES ('${JOURNAL_RECORD}', x'${MOVED.toString('hex')}');
+`;
+
 /** The store's files besides its snapshots, in the order in which `destroy` deletes them. */
 const SUFFIXES = '-acknowledged,,-wal-kept,-wal,-shm,-journal,-owner,-owner.held,-probe'.split(',');
 
@@ -81,7 +91,6 @@ interface Statements {
   readonly getBlock: Database.Statement<[number], Uint8Array>;
   readonly putBlock: Database.Statement<[number, Uint8Array]>;
   readonly removeBlocks: Database.Statement<[number, number]>;
-  readonly checkpoint: Database.Statement<[]>;
 }
 
 function prepare(db: Database.Database): Statements {
@@ -95,7 +104,6 @@ function prepare(db: Database.Database): Statements {
     getBlock: db.prepare<[number], Uint8Array>('SELECT bytes FROM block WHERE first = ?').pluck(),
     putBlock: db.prepare('INSERT INTO block VALUES (?, ?)'),
     removeBlocks: db.prepare('DELETE FROM block WHERE first BETWEEN ? AND ?'),
-    checkpoint: db.prepare('PRAGMA wal_checkpoint(PASSIVE)'),
   };
 }
 
@@ -296,13 +304,11 @@ export class SqliteMedium implements BlockMedium {
   }
 
   #checkpoint(): void {
-    const { checkpoint, putRecord } = this.#sql;
     try {
-      putRecord.run(JOURNAL_RECORD, NEEDED);
       this.#isMarkedNeeded = true;
-      checkpoint.get();
+      this.#db!.exec(CHECKPOINT);
+      this.#isMarkedNeeded = false;
       this.#loggedBytes = 0;
-      this.#markMoved(this.#sql);
     } catch {
       // Committed data are safe in the write-ahead log. The next commit retries the checkpoint.
     }

@@ -1,10 +1,13 @@
 /** SQLite's write-ahead log once it was begun anew, over the frames of the round before. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import Database from 'better-sqlite3';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
@@ -134,6 +137,13 @@ test('[LOG-23] sqlite: a disk that stays full after a checkpoint damages nothing
     if (String(values[1]) === 'moved') throw new Database.SqliteError('full', 'SQLITE_FULL');
     return run.apply(this, values);
   });
+  const exec = Reflect.get(Database.prototype, 'exec');
+  const inScript = t.mock.method(Database.prototype, 'exec', function (this: never, sql: string) {
+    const at = sql.indexOf('wal_checkpoint');
+    if (at < 0) return exec.call(this, sql);
+    exec.call(this, sql.slice(0, sql.indexOf(';', at)));
+    throw new Database.SqliteError('full', 'SQLITE_FULL');
+  });
   const [first, second, third] = [medium(), medium(), medium()];
   const bytes = Buffer.from('acknowledged');
   await first.open(bytes);
@@ -142,8 +152,42 @@ test('[LOG-23] sqlite: a disk that stays full after a checkpoint damages nothing
   await assert.rejects(second.open(bytes), { code: 'disk-full' });
   await second.close();
   full.mock.restore();
+  inScript.mock.restore();
   await third.open(bytes);
   assert.deepEqual(third.readBlock(1), bytes);
   await third.close();
   assert.deepEqual(readdirSync(directory), ['log.db']);
+});
+
+/** Without syncs, this Worker spends most of its time in checkpoints. */
+const CHECKPOINTING = `(async () => {
+  const { parentPort, workerData: { path, driver, adapter } } = require('node:worker_threads');
+  const { default: Database } = await import(driver);
+  const { SqliteMedium } = await import(adapter);
+  const medium = new SqliteMedium({ Database, path, synchronous: 'off', checkpointBytes: 1 });
+  const bytes = Buffer.from('acknowledged');
+  await medium.open(bytes);
+  for (let first = 1; ; first++) {
+    await medium.commit({ records: [], removed: [], added: [{ first, last: first, bytes }] });
+    if (first === 1) parentPort.postMessage('written');
+  }
+})()`;
+
+test('[LOG-23] sqlite: a Worker that is terminated in a checkpoint damages nothing', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-sqlite-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const driver = import.meta.resolve('better-sqlite3');
+  const adapter = import.meta.resolve('../../adapters/sqlite/sqlite-medium.js');
+  for (let round = 0; round < 8; round++) {
+    const path = join(directory, `${round}.db`);
+    const worker = new Worker(CHECKPOINTING, { eval: true, workerData: { path, driver, adapter } });
+    await once(worker, 'message');
+    await sleep(round);
+    await worker.terminate();
+    const medium = new SqliteMedium({ Database, path, synchronous: 'off' });
+    const bytes = Buffer.from('acknowledged');
+    await medium.open(bytes);
+    assert.deepEqual(medium.readBlock(1), bytes);
+    await medium.close();
+  }
 });
