@@ -13,12 +13,12 @@ const WINDOW_MS = 4_000;
 const OVERLOAD_SHARE = 0.4;
 const OVERLOAD_REPEAT_MS = 60_000;
 const REMEDY =
-  'That delays heartbeats. Check for a paused process, or a lack of CPU or memory. If your own ' +
-  'code blocks it, run the node in a Worker: set HOLDFAST_THREAD=true for a service, or the ' +
-  'option `thread` of Holdfast.start';
+  'That delays heartbeats. Check for a paused process, or a lack of CPU or memory. If the node ' +
+  'still shares its thread with code that blocks it, run the node in a Worker: set ' +
+  'HOLDFAST_THREAD=true for a service, or the option `thread` of Holdfast.start';
 const OVERLOAD_REMEDY =
-  'Each call waits for several of them. Set HOLDFAST_THREAD=true, so that the node of a service ' +
-  'runs in a Worker. Also spread the load over more processes, or give this one more CPU';
+  'Each call waits for several of them. Give this process more CPU, or spread the load over more ' +
+  'processes. If the node of a service has no thread of its own yet, set HOLDFAST_THREAD=true';
 
 interface Stall {
   readonly ms: number;
