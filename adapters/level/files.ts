@@ -10,5 +10,5 @@ export function numberInName(number: number): string {
  * the file.
  */
 export function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
+  return Object(error).code === 'ENOENT';
 }

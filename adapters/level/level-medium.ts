@@ -69,13 +69,13 @@ function asBuffer(bytes: Uint8Array): Buffer {
 }
 
 function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
+  return Object(error).code;
 }
 
 function asHoldfastError(error: unknown, path: string): HoldfastError {
   if (error instanceof HoldfastError) return error;
   // When opening fails, the error itself is generic, and its cause has the reason.
-  const cause = error instanceof Error && codeOf(error.cause) !== undefined ? error.cause : error;
+  const cause: unknown = codeOf(Object(error).cause) === undefined ? error : Object(error).cause;
   const code = codeOf(cause);
   const message = messageOf(cause);
   if (code === 'LEVEL_LOCKED') {

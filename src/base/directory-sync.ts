@@ -6,5 +6,5 @@ const UNSUPPORTED: ReadonlySet<unknown> = new Set(['EPERM', 'EINVAL']);
  * journal then makes file names durable.
  */
 export function lacksDirectorySync(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && UNSUPPORTED.has(error.code);
+  return UNSUPPORTED.has(Object(error).code);
 }

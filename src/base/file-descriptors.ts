@@ -7,8 +7,9 @@ const NONE_LEFT_TEXT = /: too many open files(?: in system)?\.?\s*$/i;
 
 /** Whether an error, or a cause of it, means that no file descriptors are left. */
 export function lacksDescriptors(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  if ('code' in error && EXHAUSTED_CODES.has(error.code)) return true;
+  if (error === undefined) return false;
+  const { code, message, cause } = Object(error);
+  if (EXHAUSTED_CODES.has(code)) return true;
   // Databases report only the system's text, not its code.
-  return NONE_LEFT_TEXT.test(error.message) || lacksDescriptors(error.cause);
+  return NONE_LEFT_TEXT.test(String(message)) || lacksDescriptors(cause);
 }

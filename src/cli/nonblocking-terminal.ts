@@ -41,7 +41,7 @@ function writerTo(terminal: number): Writable {
       while (written < bytes.length) written += writeSync(terminal, bytes, written);
       done();
     } catch (error) {
-      const isBusy = error instanceof Error && 'code' in error && error.code === 'EAGAIN';
+      const isBusy = Object(error).code === 'EAGAIN';
       // Retry on EAGAIN, without keeping the process alive. Any other error means that the terminal
       // is closed, so drop the bytes.
       if (isBusy) setTimeout(write, TRY_AGAIN_MS, bytes.subarray(written), done).unref();

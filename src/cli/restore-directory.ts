@@ -136,7 +136,7 @@ export async function undoCutOffRecovery(data: string): Promise<void> {
 }
 
 function hasNewContent(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && CONTENT_CODES.has(error.code);
+  return CONTENT_CODES.has(Object(error).code);
 }
 
 const CONTENT_CODES: ReadonlySet<unknown> = new Set(['ENOTEMPTY', 'EEXIST']);

@@ -28,7 +28,7 @@ export const corruptData: typeof corruptDataError = (...given) => corruptDataErr
  */
 export function driverFailure(driver: string, error: unknown): HoldfastError | undefined {
   const text = messageOf(error);
-  const isNotLoaded = error instanceof Error && 'code' in error && error.code === NOT_LOADED;
+  const isNotLoaded = Object(error).code === NOT_LOADED;
   if (!isNotLoaded && !NOT_BUILT.test(text)) return undefined;
   const what = `the driver ${driver} does not load in Node.js ${process.version}`;
   // Do not suggest `npm rebuild`: in npm 12 it builds nothing unless the project allows it.
@@ -50,7 +50,7 @@ const FULL: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT']);
 
 /** Whether the system error means that the disk or the quota is full. */
 export function isFull(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && FULL.has(error.code);
+  return FULL.has(Object(error).code);
 }
 
 /** The error for a failed write; the system's error becomes `cause`. */

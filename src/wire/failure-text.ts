@@ -12,7 +12,7 @@ const VALIDITY_ERRORS: ReadonlySet<unknown> = new Set(['CERT_NOT_YET_VALID', 'CE
 export function failureText(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(failureText).join('; ');
   const message = messageOf(error);
-  const isAboutTime = error instanceof Error && 'code' in error && VALIDITY_ERRORS.has(error.code);
+  const isAboutTime = VALIDITY_ERRORS.has(Object(error).code);
   if (!isAboutTime) return message;
   const now = new Date(dateNow()).toISOString();
   return `${message}, or the clock of this machine is wrong: it shows ${now}`;

@@ -362,3 +362,15 @@ describe('the end of a process of a service', { concurrency: 2 }, () => {
     await until('its end', () => client.seen.hasEnded);
   });
 });
+
+test("[SERVICE-9] each store starts where Error is not Node's own, as in Jest", async (t) => {
+  const source = `globalThis.Error = (await import('node:vm')).runInNewContext('Error');
+      await node.start();
+      console.log(await registry.increment('starts'));
+      await node.stop();`;
+  for (const HOLDFAST_STORE of ['file', 'sqlite', 'level']) {
+    const { run } = project(t);
+    assert.equal(await run(source, { HOLDFAST_STORE }), '1');
+    assert.equal(await run(source, { HOLDFAST_STORE }), '2');
+  }
+});

@@ -55,6 +55,5 @@ export class AbortAges {
 
 /** A signal that aborts for another reason, such as the end of a request, shows no timeout. */
 function hasTimedOut(signal: StopSignal | undefined): boolean {
-  const reason = signal?.aborted === true ? signal.reason : undefined;
-  return reason instanceof Error && reason.name === 'TimeoutError';
+  return signal?.aborted === true && Object(signal.reason).name === 'TimeoutError';
 }

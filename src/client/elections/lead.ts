@@ -198,7 +198,7 @@ function mayPass(error: unknown): boolean {
 /** Whether a function's error only repeats that its leadership has ended. */
 function isEcho(error: unknown, { reason }: AbortSignal): boolean {
   if (error === reason || error instanceof HoldfastError) return true;
-  return error instanceof Error && error.name === 'AbortError';
+  return Object(error).name === 'AbortError';
 }
 
 /**

@@ -76,7 +76,7 @@ async function orInUse<T>(path: string, claim: Promise<T>): Promise<T> {
   try {
     return await claim;
   } catch (error) {
-    const isTaken = error instanceof Error && 'code' in error && TAKEN.has(error.code);
+    const isTaken = TAKEN.has(Object(error).code);
     throw isTaken ? inUse(path, error) : dataDirectoryError(path, error);
   }
 }

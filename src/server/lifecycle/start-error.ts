@@ -29,7 +29,7 @@ export function startError(error: unknown, signal: AbortSignal | undefined): Hol
   }
   if (error instanceof HoldfastError) return error;
   const message = messageOf(error);
-  const errno = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const errno = String(Object(error).code);
   const known = Object.hasOwn(SYSTEM_ERRORS, errno) ? SYSTEM_ERRORS[errno] : undefined;
   if (known === undefined) return new HoldfastError('internal', message, { cause: error });
   return new HoldfastError(known[0], `${known[1]}: ${message}`, { cause: error });
