@@ -11,7 +11,7 @@
  *
  * const session = await registry.openSession(); // Each caller has its own.
  * try {
- *   const lock = await registry.lock('runs', { session }); // Other callers wait here.
+ *   const lock = await registry.lock('runs', { session, wait: '5s' }); // Callers take turns.
  *   const record = await registry.get('runs');
  *   const count = Number(record?.text() ?? 0) + 1;
  *   await registry.put('runs', String(count), { session, ttl: '1h' });
