@@ -134,6 +134,24 @@ test('[API-1004] a slow client gets its turns beside quick ones, and no lock rem
   assert.deepEqual(await run(registry.lockQueue('n (update)')), []);
 });
 
+test('[API-1004] a slow client gets its turns also on many keys', async () => {
+  const { another, run, time } = raisedHarness();
+  const endMs = time.now() + 800;
+  const loops = [8, 1].map(async (delayMs) => {
+    const client = another();
+    const change = (record?: RegistryRecord) =>
+      new Promise<number>((resolve) => time.setTimer(delayMs, () => resolve(addOne(record))));
+    const counts = Array.from({ length: 40 }, async (_, key) => {
+      let count = 0;
+      for (; time.now() < endMs; count++) await client.update(`n/${key}`, change);
+      return count;
+    });
+    return Math.min(...(await Promise.all(counts)));
+  });
+  const [slow = 0] = await run(Promise.all(loops));
+  assert.ok(slow >= 16, `${slow}`);
+});
+
 test('[API-1004] clients take turns although each round trip takes seconds', async () => {
   const { another, cluster, run, time } = raisedHarness({ silenceMs: 10_000 });
   const clients = [another(), another(), another()];

@@ -13,6 +13,8 @@ const TURN_MS = 100;
 /** A turn costs several swaps, so an update first races so often, or for this share of its time. */
 const RACES = 3;
 const RACE_SHARE = 1 / 10;
+/** The same while many keys are losing. An update that loses so often is hardly in a burst. */
+const BURST_RACES = 8;
 const BURST_RACE_SHARE = 1 / 2;
 /**
  * The lock's TTL bounds the wait for a dead holder, but must cover the round trips of a slow one.
@@ -26,8 +28,8 @@ const WAIT_SHARE = 1 / 2;
 /** The longest `Pause`, as a multiple of the wait that caused it. */
 const PAUSE_FACTOR = 2;
 const MAX_KEYS = 1_024;
-/** Further updates go on without a turn, which would cost more than it saves in such a burst. */
-const MAX_REQUESTS = 32;
+/** Further updates go on without a turn. With 128, updates of 400 busy keys timed out. */
+const MAX_REQUESTS = 512;
 /** A burst over 300 keys took three times as long with turns, and its races end by themselves. */
 const MAX_LOSING_KEYS = 8;
 /** Leaves space for the suffix, within the smallest default of `maxKeyBytes`. */
@@ -86,7 +88,7 @@ export class UpdateTurns {
     this.#losing.add(key);
     const needsTurn =
       this.#losing.size > MAX_LOSING_KEYS
-        ? losses >= RACES && usedShare > BURST_RACE_SHARE
+        ? losses >= BURST_RACES || (losses >= RACES && usedShare > BURST_RACE_SHARE)
         : losses >= RACES || usedShare > RACE_SHARE;
     if (needsTurn) this.#needTurn(key, this.#contended.get(key));
   }
