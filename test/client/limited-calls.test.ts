@@ -73,6 +73,16 @@ test('[LOAD-2] a batch with a signal completes beside calls with short signals',
   assert.deepEqual(tally, { served: 3_064, late: 0, rejected: 0 });
 });
 
+test('[LOAD-2] a burst with a long signal for each call completes beside short ones', async () => {
+  const { gate, tally, signalAfter, call, run } = server();
+  const burst = Array.from({ length: 2_000 }, () => signalAfter(60_000));
+  for (const signal of burst) call(signal);
+  await run(1_000, 2, () => call(signalAfter(100)));
+  await run(2_000);
+  assert.ok(gate.isIdle);
+  assert.equal(tally.served, burst.length);
+});
+
 test('[LOAD-2] signals that abort at the end of their request limit no other call', async () => {
   const { tally, signalAfter, call, run } = server();
   for (let i = 0; i < 64; i++) call(signalAfter(100, new Error('the response was sent')));

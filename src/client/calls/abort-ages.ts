@@ -14,7 +14,7 @@ export class AbortAges {
   #latest: StopSignal | undefined = undefined;
 
   /** Call it for each call that ends. Returns whether its signal has aborted. */
-  note(deadline: CallDeadline, nowMs: number): boolean {
+  note(deadline: CallDeadline, nowMs: number, wasSent = false): boolean {
     while (hasTimedOut(this.#watched[0]?.signal)) this.#add(this.#watched.shift()!, nowMs);
     const { signal } = deadline;
     if (signal === undefined) return false;
@@ -22,6 +22,9 @@ export class AbortAges {
       this.#add(deadline, nowMs);
       return true;
     }
+    // This call has outlasted the aborted ones, so their time does not hold for all signals.
+    const hasOutlasted = wasSent && ageOf(deadline, nowMs) > this.#greatestMs;
+    if (hasOutlasted && signal !== this.#latest) this.#count = 0;
     const isWanted = this.#count + this.#watched.length < MANY_ABORTS;
     if (isWanted && signal !== this.#latest) this.#watched.push(deadline);
     this.#latest = signal;
@@ -45,12 +48,17 @@ export class AbortAges {
     this.#latest = undefined;
   }
 
-  #add({ deadlineMs, timeoutMs = NaN }: CallDeadline, nowMs: number): void {
-    const ageMs = nowMs - (deadlineMs - timeoutMs);
+  #add(deadline: CallDeadline, nowMs: number): void {
+    const ageMs = ageOf(deadline, nowMs);
     if (Number.isNaN(ageMs) || ageMs < 0) return;
     this.#count++;
     this.#greatestMs = Math.max(this.#greatestMs, ageMs);
   }
+}
+
+/** NaN for an internal call, whose deadline does not show when it began. */
+function ageOf({ deadlineMs, timeoutMs = NaN }: CallDeadline, nowMs: number): number {
+  return nowMs - (deadlineMs - timeoutMs);
 }
 
 /** A signal that aborts for another reason, such as the end of a request, shows no timeout. */

@@ -75,7 +75,7 @@ export class CallWindow {
   /** The size that suits the lengths of the calls in flight. */
   #sizeByBytes = Infinity;
   readonly #environment: ClientEnvironment;
-  readonly #sizes: WindowSizes;
+  #sizes: WindowSizes;
   /** Undefined while few calls are in progress. */
   #period: Period | undefined = undefined;
   /** How long a response took when few calls were in flight. */
@@ -111,6 +111,13 @@ export class CallWindow {
   /** Whether calls fail in numbers: sent ones time out, or a whole window of new ones was shed. */
   get isFailing(): boolean {
     return this.#period?.hasTimeouts === true || this.#shed > this.#sizes.max;
+  }
+
+  /** Gives the window a fixed size. */
+  resize(size: number): void {
+    if (size === this.#size) return;
+    this.#sizes = { ...this.#sizes, min: size, max: size };
+    this.#size = size;
   }
 
   /** Records what is in flight. The window is full once that has `MAX_BYTES`. */
@@ -150,7 +157,7 @@ export class CallWindow {
     const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
     // The deadline of an internal call does not show when it began.
     const beganAtMs = sentAtMs ?? deadlineMs - (deadline.timeoutMs ?? NaN);
-    const isLate = this.#aborts.note(deadline, nowMs) || nowMs >= deadlineMs;
+    const isLate = this.#aborts.note(deadline, nowMs, true) || nowMs >= deadlineMs;
     const isTimed = !isLate && beganAtMs <= nowMs;
     const tookMs = isTimed ? nowMs - beganAtMs : 0;
     if (this.#period === undefined) this.#unqueuedMs = this.#flightMs = tookMs;
