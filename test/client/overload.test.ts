@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { awaitingMember, MIB } from '../../src/base/index.ts';
 import { Outage } from '../../src/client/calls/rejections.ts';
 import { HoldfastError, op } from '../../src/client/index.ts';
-import { decodeCommand, MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
+import { WorkedQueue } from '../../src/client/jobs/worked-queue.ts';
+import { decodeCommand, encodeCommand, MAX_PART_BYTES } from '../../src/registry/schema/index.ts';
+import type { SessionId } from '../../src/registry/schema/index.ts';
 import { failure, raisedHarness } from './support/harness.ts';
 
 const many = <T>(length: number, call: (at: number) => T) =>
@@ -143,10 +145,67 @@ test('[LOAD-4] each of many busy locks gets few callers', async () => {
   const holds = await run(Promise.all(many(40, (at) => holder.acquire(`busy/${at}`))));
   const calls = many(40, (at) => registry.withLock(`busy/${at}`, nothing));
   await time.advance(100);
-  calls.push(...many(20, () => registry.withLock('busy/39', nothing)));
+  calls.push(...many(40 * 20, (at) => registry.withLock(`busy/${at % 40}`, nothing)));
   await time.advance(100);
   assert.equal((await run(registry.lockQueue('busy/39'))).length, 1 + 4);
   await run(Promise.all([...holds.map((hold) => hold.unlock()), ...calls]));
+});
+
+test('[LOAD-4] standing by for other locks costs a busy lock no caller', async () => {
+  const { registry, another, time, run } = raisedHarness();
+  const holder = another();
+  const holds = await run(Promise.all(many(40, (at) => holder.acquire(`busy/${at}`))));
+  const calls = many(40, (at) => registry.withLock(`busy/${at}`, nothing));
+  await time.advance(100);
+  calls.push(...many(99, () => registry.withLock('busy/39', nothing)));
+  await time.advance(100);
+  assert.equal((await run(registry.lockQueue('busy/39'))).length, 1 + 100);
+  await run(Promise.all([...holds.map((hold) => hold.unlock()), ...calls]));
+});
+
+test('[LOAD-4] callers keep their order when their lock gets more places', async () => {
+  const { registry, another, time, run } = raisedHarness();
+  const holder = another();
+  const [first, second] = await run(Promise.all([holder.acquire('a'), holder.acquire('b')]));
+  const order: number[] = [];
+  const call = (at: number) => registry.withLock('b', async () => order.push(at));
+  const [others, calls] = [[registry.withLock('a', nothing)], [call(0)]];
+  await time.advance(100);
+  others.push(...many(10, () => registry.withLock('a', nothing)));
+  calls.push(...many(70, (at) => call(at + 1)));
+  await time.advance(100);
+  assert.equal((await run(registry.lockQueue('b'))).length, 1 + 64);
+  await run(Promise.all([first.unlock(), ...others]));
+  calls.push(call(71));
+  await run(Promise.all([second.unlock(), ...calls]));
+  assert.deepEqual(order, many(72, Number));
+});
+
+test('[LOAD-6] a queue whose job fails in an overload rests until that has ended', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: '' };
+  const versions = cluster.registry.machines.known;
+  cluster.apply(encodeCommand(header, { type: 'setMachines', versions, mayGrow: true }));
+  const mails = registry.jobs.queue('mails');
+  await run(Promise.all(many(20, (at) => mails.add(at))));
+  const flood = () =>
+    void Promise.all(many(5_000, () => endOf(registry.get('key', { timeout: 200 }))));
+  cluster.fateOf = ({ type }) => ({ type: type === 'query' ? 'lost' : 'served' });
+  let [runs, isOverloaded] = [0, true];
+  const handler = async () => {
+    runs++;
+    await new Promise<void>((resolve) => time.setTimer(1_000, resolve));
+    if (isOverloaded) throw new Error('its call was rejected');
+  };
+  mails.work(handler, { concurrency: 2, onError: nothing });
+  for (let step = 0; step < 6; step++) {
+    flood();
+    await time.advance(700);
+  }
+  assert.equal(runs, 2);
+  isOverloaded = false;
+  await time.advance(15_000);
+  assert.equal(runs, 22);
 });
 
 test('[LOAD-1] local reads do not wait behind those that need a leader', async () => {
@@ -299,4 +358,15 @@ test('[LOAD-5] sessions beyond their window wait for a backlog of writes', async
   await time.advance(50);
   assert.equal(cluster.count('openSession') - before, 512);
   assert.deepEqual(kinds(await run(Promise.all(sessions))), ['ok']);
+});
+
+test('[LOAD-6] a queue rests for 30 s at most, although calls are still rejected', async () => {
+  const { time } = raisedHarness();
+  const host = { environment: time, rejections: () => time.now() };
+  let wakes = 0;
+  new WorkedQueue(host as never, {} as never, () => wakes++).rest();
+  await time.advance(29_900);
+  assert.equal(wakes, 0);
+  await time.advance(200);
+  assert.equal(wakes, 1);
 });

@@ -44,6 +44,11 @@ export class CallGate {
     return this.#load === 0;
   }
 
+  /** Gives the window a fixed size. Waiting calls use new capacity once the next call ends. */
+  resize(size: number): void {
+    this.#window.resize(size);
+  }
+
   /** Rejects a new call if it could not finish behind the others. */
   rejection(deadline: CallDeadline): Promise<never> | undefined {
     const mayEnter = this.#load < this.#window.size || this.#window.mayWait(this.#load, deadline);
@@ -52,7 +57,7 @@ export class CallGate {
 
   /** Starts a call if the window has capacity. Otherwise the caller must `wait`. */
   tryEnter(): boolean {
-    if (this.#load >= this.#window.size) return false;
+    if (this.#load >= this.#window.size || this.#load > this.#inFlight) return false;
     if (this.#load++ === 0) this.#window.resume();
     this.#inFlight++;
     return true;

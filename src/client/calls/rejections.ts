@@ -18,6 +18,8 @@ const OUTAGES: ReadonlySet<ErrorCode> = new Set(['no-quorum', 'no-leader', 'conn
 
 /** In an outage the windows fill too. Their rejections then have the code of the sent calls. */
 export class Outage {
+  /** Grows for as long as any window of the client rejects calls. */
+  rejections = 0;
   #code: ErrorCode | undefined = undefined;
 
   /** Call it when a call that needs a leader has succeeded. */
@@ -31,6 +33,7 @@ export class Outage {
 
   /** Like `overloadError`, except in an outage. */
   rejection(code: ErrorCode, what: string): HoldfastError {
+    this.rejections++;
     if (this.#code === undefined) return overloadError(code, what);
     const text = `the ${what} was not sent, since the cluster is unavailable or overloaded`;
     return new HoldfastError(this.#code, `${text}. It is safe to retry. See \`holdfast status\``);

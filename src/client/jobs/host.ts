@@ -29,6 +29,8 @@ export interface JobsHost {
   readonly machine: Pick<RawMachine, 'propose' | 'query' | 'operation'>;
   /** Rejects a new write if it could not finish behind the backlog. */
   rejection?(options: CallOptions): Promise<never> | undefined;
+  /** Returns a number that grows for as long as the client rejects calls. */
+  rejections?(): number;
   /** Yields the events of a machine name, from a revision on. */
   watch(name: string, from: number, signal: AbortSignal): AsyncIterable<{ event: unknown }>;
   openSession(label: string): Promise<WorkerSession>;
@@ -50,6 +52,7 @@ export function hostOf(calls: RegistryCalls): JobsHost {
     label: program ? `${program.name} (pid ${program.pid} on ${program.host})` : settings.name,
     machine: machine(JOBS),
     rejection: (options) => calls.rejection(options),
+    rejections: () => calls.outage.rejections,
     watch: (name, from, signal) => machine(name).watch({ topic: '', from, signal }),
     async openSession(label) {
       const session = await calls.sessions.open({ label });

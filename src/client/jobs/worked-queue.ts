@@ -13,6 +13,10 @@ const SECOND_CALL_MS = 1_000;
 const RETRY_MS = 5_000;
 /** A worker that waits for a date asks at least this often, since the leader's clock may be set. */
 const MAX_WAIT_MS = 600_000;
+/** A queue rests until its client has rejected no call for this time. */
+const QUIET_MS = 1_000;
+/** After this time it tries again anyway, since every process may be overloaded. */
+const MAX_REST_MS = 30_000;
 
 export class WorkedQueue {
   settings: WorkSettings;
@@ -31,6 +35,8 @@ export class WorkedQueue {
   #declared: { session: WorkerSession; level: number; watching: AbortController } | undefined;
   #cancelTimer: (() => void) | undefined;
   #cancelSecondCall: (() => void) | undefined;
+  /** Defined while the queue claims no jobs: see `rest`. */
+  #cancelRest: (() => void) | undefined;
 
   constructor(host: JobsHost, settings: WorkSettings, onDue: () => void) {
     this.#host = host;
@@ -50,6 +56,20 @@ export class WorkedQueue {
     this.#isDue = true;
   }
 
+  /**
+   * Claims no jobs while the client rejects calls. Further handlers would fail halfway too, and
+   * repeat their effects, while another process may be idle.
+   */
+  rest(leftMs: number = MAX_REST_MS): void {
+    const before = this.#host.rejections?.();
+    this.#cancelRest?.();
+    this.#cancelRest = this.#host.environment.setTimer(QUIET_MS, () => {
+      this.#cancelRest = undefined;
+      if (leftMs > QUIET_MS && this.#host.rejections?.() !== before) this.rest(leftMs - QUIET_MS);
+      else this.#wake();
+    });
+  }
+
   readonly #wake = (): void => {
     this.#isDue = true;
     this.#onDue();
@@ -59,7 +79,7 @@ export class WorkedQueue {
   request(session: WorkerSession): WantedJobs | undefined {
     const { name: queue, concurrency, policy } = this.settings;
     if (!this.#isDue) return undefined;
-    const count = Math.max(0, concurrency - this.runs.size);
+    const count = this.#cancelRest ? 0 : Math.max(0, concurrency - this.runs.size);
     const ids = [...this.runs].filter((run) => run.isOverdue).map((run) => run.call.id);
     const overdue = ids.length > 0 ? ids : undefined;
     // A schedule also asks while it is busy, because its dates fire then.
@@ -102,6 +122,7 @@ export class WorkedQueue {
 
   close(): void {
     this.#cancelTimers();
+    this.#cancelRest?.();
     this.#declared?.watching.abort();
   }
 

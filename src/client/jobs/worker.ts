@@ -265,9 +265,8 @@ export class JobWorker {
     for (const [i, claims] of (decodeResult(payload) as JobClaims[]).entries()) {
       const queue = queues[i]!;
       const { name } = queue.settings;
-      const isWanted = (): boolean => !this.#isStopping && this.#queues.get(name) === queue;
       try {
-        if (isWanted())
+        if (this.#works(queue))
           queue.received(retry ? { ...claims, ...retry } : claims, session, revision, level);
       } catch (error) {
         const text = `the jobs of ${name} cannot run in this process: ${messageOf(error)}`;
@@ -275,20 +274,30 @@ export class JobWorker {
         this.#warnings.warn(`wait ${name}`, `${text}. The worker retries automatically`, fields);
       }
       for (const claim of claims.runs) {
-        if (isWanted() && !session.signal.aborted) this.#start(queue, session, claim);
+        if (this.#works(queue) && !session.signal.aborted) this.#start(queue, session, claim);
         else this.#ended.push([claim[0], claim[1], 'returned']);
       }
     }
   }
 
+  #works(queue: WorkedQueue): boolean {
+    return !this.#isStopping && this.#queues.get(queue.settings.name) === queue;
+  }
+
   #start(queue: WorkedQueue, { signal }: WorkerSession, claim: ClaimedJob): void {
+    const rejections = this.#host.rejections?.();
     const owner: RunOwner = {
       environment: this.#host.environment,
       functions: this.#host.functions,
       settings: queue.settings,
       session: signal,
       warn: this.#warnings.warn,
-      report: (end) => this.#report(queue, run, end),
+      report: (end) => {
+        const hasFailed = end !== 'overdue' && (end[2] === 'failed' || end[2] === 'dead');
+        const wasOverloaded = this.#host.rejections?.() !== rejections;
+        if (hasFailed && wasOverloaded && this.#works(queue)) queue.rest();
+        this.#report(queue, run, end);
+      },
     };
     const run = new Run(owner, claim);
     this.#runs.add(run);

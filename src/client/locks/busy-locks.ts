@@ -11,7 +11,7 @@ import { textOf } from '../values/records.ts';
 import type { LockRequest } from './lock-values.ts';
 
 /**
- * The more locks are busy, the fewer callers each gets, since releases wait behind all their
+ * The more locks are crowded, the fewer callers each gets, since releases wait behind all their
  * requests. With 128 for each of 200 locks, an overload left 0.06 of the rate instead of 0.87.
  */
 const QUEUED_CALLERS = { most: 128, least: 4 };
@@ -19,6 +19,8 @@ const QUEUED_CALLERS = { most: 128, least: 4 };
 export class BusyLocks {
   readonly #environment: ClientEnvironment;
   readonly #gates = new Map<ByteString, CallGate>();
+  /** The gates with more callers than `QUEUED_CALLERS.least`. They share `most`. */
+  readonly #crowded = new Set<CallGate>();
 
   constructor(environment: ClientEnvironment) {
     this.#environment = environment;
@@ -27,9 +29,7 @@ export class BusyLocks {
   /** Counts a lock as busy at least until `granted` has settled. */
   during<T>(name: ByteString, granted: Promise<T>): Promise<T> {
     if (this.#gates.has(name)) return granted;
-    const { most, least } = QUEUED_CALLERS;
-    const size = Math.max(least, Math.floor(most / (this.#gates.size + 1)));
-    const sizes = { min: size, max: size, isErratic: true };
+    const sizes = { min: QUEUED_CALLERS.least, max: QUEUED_CALLERS.least, isErratic: true };
     const gate = new CallGate(this.#environment, sizes, () => tooManyWaiters(name));
     this.#gates.set(name, gate);
     gate.tryEnter();
@@ -43,6 +43,7 @@ export class BusyLocks {
     take: (request: LockRequest) => Promise<T>,
   ): Promise<T> {
     const gate = this.#gates.get(name)!;
+    this.#resize(gate, gate.load + 1);
     if (gate.tryEnter()) return await this.#leaveAfter(name, gate, take(request));
     const sinceMs = this.#environment.now();
     const deadlineMs = sinceMs + (request.waitMs ?? Infinity);
@@ -58,15 +59,25 @@ export class BusyLocks {
 
   async #leaveAfter<T>(name: ByteString, gate: CallGate, granted: Promise<T>): Promise<T> {
     try {
-      const result = await granted;
+      const result = await granted.finally(() => this.#resize(gate, gate.load - 1));
       gate.leave();
       return result;
     } catch (error) {
       gate.abandon();
       throw error;
     } finally {
-      if (gate.isIdle) this.#gates.delete(name);
+      if (gate.isIdle) {
+        this.#gates.delete(name);
+        this.#crowded.delete(gate);
+      }
     }
+  }
+
+  #resize(gate: CallGate, callers: number): void {
+    const { most, least } = QUEUED_CALLERS;
+    if (callers > least) this.#crowded.add(gate);
+    else this.#crowded.delete(gate);
+    gate.resize(Math.max(least, Math.floor(most / Math.max(1, this.#crowded.size))));
   }
 }
 

@@ -6,6 +6,7 @@ import type {
   WatchFilter,
 } from '../../../src/protocol/index.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL, unreachable } from '../../../src/base/index.ts';
+import { JobsMachine } from '../../../src/jobs/index.ts';
 import {
   decodeCommand,
   encodeEvents,
@@ -41,7 +42,7 @@ export type Fate =
 /** A cluster as clients see it: several nodes, one registry, and any fault. */
 export class FakeCluster {
   readonly time: VirtualTime;
-  readonly registry: RegistryStateMachine = new RegistryStateMachine();
+  readonly registry: RegistryStateMachine = new RegistryStateMachine({ jobs: new JobsMachine() });
   readonly nodes: Map<string, FakeNode> = new Map();
   /** The address of the leader; '' for none. */
   leader = '';
