@@ -190,7 +190,7 @@ const bugs: readonly Mutant[] = [
     id: 'job-handle',
     breaks: 'a handler gets jobs after the stop of its handle',
     file: 'src/client/jobs/worker.js',
-    text: '!this.#isStopping && this.#queues.get(name) === queue;',
+    text: '!this.#isStopping && this.#queues.get(queue.settings.name) === queue;',
     replacement: '!this.#isStopping;',
   },
   {
