@@ -139,28 +139,26 @@ test('[LOAD-4] further callers of a busy lock wait in their client, in order', a
   assert.deepEqual(order, many(151, Number));
 });
 
-test('[LOAD-4] each of many busy locks gets few callers', async () => {
+/** Waits for 40 taken locks, and then also for `names`. Returns the length of the last queue. */
+async function lastQueueAfter(names: string[]) {
   const { registry, another, time, run } = raisedHarness();
   const holder = another();
   const holds = await run(Promise.all(many(40, (at) => holder.acquire(`busy/${at}`))));
   const calls = many(40, (at) => registry.withLock(`busy/${at}`, nothing));
   await time.advance(100);
-  calls.push(...many(40 * 20, (at) => registry.withLock(`busy/${at % 40}`, nothing)));
+  calls.push(...names.map((name) => registry.withLock(name, nothing)));
   await time.advance(100);
-  assert.equal((await run(registry.lockQueue('busy/39'))).length, 1 + 4);
+  const { length } = await run(registry.lockQueue('busy/39'));
   await run(Promise.all([...holds.map((hold) => hold.unlock()), ...calls]));
+  return length;
+}
+
+test('[LOAD-4] each of many busy locks gets few callers', async () => {
+  assert.equal(await lastQueueAfter(many(40 * 20, (at) => `busy/${at % 40}`)), 1 + 4);
 });
 
 test('[LOAD-4] standing by for other locks costs a busy lock no caller', async () => {
-  const { registry, another, time, run } = raisedHarness();
-  const holder = another();
-  const holds = await run(Promise.all(many(40, (at) => holder.acquire(`busy/${at}`))));
-  const calls = many(40, (at) => registry.withLock(`busy/${at}`, nothing));
-  await time.advance(100);
-  calls.push(...many(99, () => registry.withLock('busy/39', nothing)));
-  await time.advance(100);
-  assert.equal((await run(registry.lockQueue('busy/39'))).length, 1 + 100);
-  await run(Promise.all([...holds.map((hold) => hold.unlock()), ...calls]));
+  assert.equal(await lastQueueAfter(many(99, () => 'busy/39')), 1 + 100);
 });
 
 test('[LOAD-4] callers keep their order when their lock gets more places', async () => {
