@@ -179,11 +179,16 @@ test('[LOAD-4] callers keep their order when their lock gets more places', async
   assert.deepEqual(order, many(72, Number));
 });
 
-test('[LOAD-6] a queue whose job fails in an overload rests until that has ended', async () => {
-  const { registry, cluster, time, run } = raisedHarness();
+function withJobs() {
+  const harness = raisedHarness();
   const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: '' };
-  const versions = cluster.registry.machines.known;
-  cluster.apply(encodeCommand(header, { type: 'setMachines', versions, mayGrow: true }));
+  const versions = harness.cluster.registry.machines.known;
+  harness.cluster.apply(encodeCommand(header, { type: 'setMachines', versions, mayGrow: true }));
+  return harness;
+}
+
+test('[LOAD-6] a queue whose job fails in an overload rests until that has ended', async () => {
+  const { registry, cluster, time, run } = withJobs();
   const mails = registry.jobs.queue('mails');
   await run(Promise.all(many(20, (at) => mails.add(at))));
   const flood = () =>
@@ -368,3 +373,24 @@ test('[LOAD-6] a queue rests for 30 s at most, although calls are still rejected
   await time.advance(200);
   assert.equal(wakes, 1);
 });
+
+const BACKLOGS = [
+  { of: 'many', jobs: 4_000, concurrency: 1_000, result: undefined },
+  { of: 'large', jobs: 200, concurrency: 20, result: 'x'.repeat(60_000) },
+];
+for (const { of, jobs, concurrency, result } of BACKLOGS) {
+  test(`[LOAD-7] a worker claims no more jobs while ${of} results wait`, async () => {
+    const { registry, cluster, time, run } = withJobs();
+    const queue = registry.jobs.queue('mails');
+    await run(Promise.all(many(jobs, (at) => queue.add(at))));
+    let [runs, mostRunning] = [0, 0];
+    const handler = () => {
+      runs++;
+      mostRunning = Math.max(mostRunning, cluster.registry.view.jobs!.queues()[0]!.running);
+      return result;
+    };
+    queue.work(handler, { concurrency, keep: { done: '1h' } });
+    await time.advance(2_000);
+    assert.deepEqual([runs, mostRunning], [jobs, concurrency]);
+  });
+}

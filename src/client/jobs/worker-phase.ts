@@ -11,9 +11,6 @@ import { JOB_LIMITS, type EndedRun, type SyncJobsCommand } from '../../registry/
 import type { WantedJobs, WorkerIdentity } from '../../registry/schema/index.ts';
 import { isHeldBack } from '../link/errors.ts';
 
-/** The most results in one command. Their texts together are no longer than a job's data. */
-const MAX_ENDED = 250;
-
 export interface WorkerState {
   readonly phase: 'running' | 'draining' | 'left' | 'closed';
   /** Whether a failed command may have claimed jobs. */
@@ -81,13 +78,17 @@ export interface Agenda {
 export function nextCommand(state: WorkerState, agenda: Agenda): SyncJobsCommand | undefined {
   const { phase, isInDoubt, isRejected } = state;
   let chars = 0;
+  // The texts of a command's results together are no longer than a job's data.
   const fits = (end: EndedRun): boolean =>
     (chars += (end[4]?.length ?? 0) + (end[5]?.length ?? 0)) <= JOB_LIMITS.dataChars;
-  const ended = agenda.ended.slice(0, MAX_ENDED).filter(fits);
+  const ended = agenda.ended.slice(0, JOB_LIMITS.batch).filter(fits);
+  const hasMoreEnded = ended.length < agenda.ended.length;
   // The cluster would repeat the runs whose ends it has not learned.
-  const mayLeave = agenda.leaves.length > 0 && ended.length === agenda.ended.length;
+  const mayLeave = agenda.leaves.length > 0 && !hasMoreEnded;
   const leaves = mayLeave ? agenda.leaves : undefined;
-  const asked = phase !== 'running' || (isRejected && ended.length > 0) ? [] : agenda.wants;
+  // Claims wait for the results. Otherwise those could pile up, and a crash would repeat them all.
+  const mayClaim = phase === 'running' && !hasMoreEnded && !(isRejected && ended.length > 0);
+  const asked = mayClaim ? agenda.wants : [];
   const wants = state.isHeldBack ? asked.map((want) => ({ ...want, count: 0 })) : asked;
   const isLeaving = phase === 'draining' || undefined;
   if (wants.length + ended.length === 0 && !isLeaving && !leaves && !isInDoubt) return undefined;
