@@ -17,8 +17,12 @@ class Listening {
   }
 }
 
-/** The ring of each signal begins at its native listener. */
-const rings = new WeakMap<Abortable, Listening>();
+/**
+ * The property of a signal that holds its ring, which begins at the native listener. With a
+ * `WeakMap`, a flood of calls with a signal each kept a fifth less of its rate, or none of it.
+ */
+const RING = Symbol('listeners');
+type Ringed = Abortable & { readonly [RING]?: Listening };
 
 /**
  * Calls `listener` when the signal aborts, and returns a function that removes it. All listeners of
@@ -30,7 +34,7 @@ export function onAbort(signal: Abortable | undefined, listener: () => void): ()
     signal?.addEventListener('abort', listener);
     return () => signal?.removeEventListener('abort', listener);
   }
-  const ring = rings.get(signal) ?? newRing(signal);
+  const ring = (signal as Ringed)[RING] ?? newRing(signal);
   const own = new Listening(listener);
   own.previous = ring.previous;
   own.next = ring;
@@ -51,13 +55,13 @@ function newRing(signal: Abortable): Listening {
     for (let one = ring.next; one !== ring; one = one.next) listeners.push(one.listener);
     for (const listener of listeners) listener();
   });
-  rings.set(signal, ring);
+  Reflect.set(signal, RING, ring);
   signal.addEventListener('abort', ring.listener);
   return ring;
 }
 
-function forget(signal: Abortable, ring: Listening): void {
-  if (rings.get(signal) === ring) rings.delete(signal);
+function forget(signal: Ringed, ring: Listening): void {
+  if (signal[RING] === ring) Reflect.set(signal, RING, undefined);
   signal.removeEventListener('abort', ring.listener);
 }
 
