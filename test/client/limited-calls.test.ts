@@ -140,3 +140,75 @@ test('[LOAD-1] one measured rate rejects new calls once a waiting call has been 
   await run(100);
   assert.equal(await rejection, 'timeout');
 });
+
+const LEFT = new Error('the caller has left');
+const MAX_SHEDDING_LOAD = 128 + 2_048 + 1;
+
+for (const limit of ['signal', 'cancelled timer']) {
+  test(`[LOAD-1] a flood with a short ${limit} is bounded before its rate is known`, async () => {
+    const { gate, signalAfter, call, run } = server();
+    const reason = limit === 'signal' ? TIMED_OUT : LEFT;
+    const each = () => call(signalAfter(100, reason));
+    await run(250, 1_000, each);
+    for (let step = 0; step < 20; step++) {
+      await run(STEP_MS, 1_000, each);
+      assert.ok(gate.load <= MAX_SHEDDING_LOAD, `${gate.load} calls are unfinished`);
+    }
+  });
+}
+
+test('[LOAD-1] a flood stays known although its first long iteration has ended it', async () => {
+  const { gate, signalAfter, call, run, stall } = server();
+  const each = () => call(signalAfter(100, LEFT));
+  await run(50, 100, each);
+  await stall(200);
+  assert.equal(gate.load, 0);
+  for (let i = 0; i < 5_000; i++) each();
+  assert.ok(gate.load <= MAX_SHEDDING_LOAD, `${gate.load} calls are unfinished`);
+});
+
+for (const cancelledMs of [50, 1_500]) {
+  test(`[LOAD-2] a batch completes after one was cancelled at ${cancelledMs} ms`, async () => {
+    const { gate, tally, signalAfter, call, run, stall } = server();
+    const cancelled = signalAfter(cancelledMs + 1, LEFT);
+    for (let i = 0; i < 3_000; i++) call(cancelled);
+    await run(cancelledMs);
+    await stall(STEP_MS);
+    assert.equal(gate.load, 0);
+    const before = { ...tally };
+    const signal = signalAfter(60_000);
+    for (let i = 0; i < 4_500; i++) call(signal);
+    await run(4_600);
+    assert.deepEqual(tally, { ...before, served: before.served + 4_500 });
+  });
+}
+
+test('[LOAD-2] a burst that is repeated in an outage completes', async () => {
+  const { tally, call, run, stall } = server();
+  for (let i = 0; i < 4_500; i++) call();
+  await stall(5_000);
+  const before = { ...tally };
+  for (let i = 0; i < 4_500; i++) call();
+  await run(4_600);
+  assert.deepEqual(tally, { ...before, served: 4_500 });
+});
+
+test('[LOAD-2] a burst completes behind calls that an outage is still failing', async () => {
+  const { time, gate, tally, call, run } = server();
+  for (let i = 0; i < 129; i++) call();
+  await time.advance(4_990);
+  call();
+  await run(STEP_MS);
+  const before = tally.rejected;
+  for (let i = 0; i < 4_300; i++) call();
+  await run(4_600);
+  assert.deepEqual([gate.load, tally.served, tally.rejected - before], [0, 4_301, 0]);
+});
+
+test('[LOAD-1] the queue of an overload is bounded, also for a long timeout', async () => {
+  const { gate, call, run } = server();
+  const each = () => call(undefined, 60_000);
+  await run(1_000, 600, each);
+  await run(60_000, 2 * SERVED_PER_STEP, each);
+  assert.ok(gate.load <= MAX_SHEDDING_LOAD, `${gate.load} calls are unfinished`);
+});

@@ -374,6 +374,25 @@ test('[LOAD-6] a queue rests for 30 s at most, although calls are still rejected
   assert.equal(wakes, 1);
 });
 
+for (const kind of ['put', 'update'] as const) {
+  test(`[LOAD-1] a flood of short ${kind}s is rejected before its rate is known`, async () => {
+    const { registry, cluster, time, run } = raisedHarness();
+    await run(registry.put('first', ''));
+    cluster.fateOf = () => ({ type: 'held' });
+    const options = { timeout: 300 };
+    const call = (at: number) =>
+      kind === 'put'
+        ? registry.put(`key/${at}`, '', options)
+        : registry.update(`key/${at}`, () => '', options);
+    await run(Promise.all(many(5_000, call).map(endOf)));
+    const ends: string[] = [];
+    const calls = many(5_000, call).map(async (one) => ends.push(await endOf(one)));
+    await time.advance(100);
+    assert.deepEqual(kinds(ends), ['timeout, not-applied, overloaded']);
+    await run(Promise.all(calls));
+  });
+}
+
 const BACKLOGS = [
   { of: 'many', jobs: 4_000, concurrency: 1_000, result: undefined },
   { of: 'large', jobs: 200, concurrency: 20, result: 'x'.repeat(60_000) },
@@ -394,3 +413,23 @@ for (const { of, jobs, concurrency, result } of BACKLOGS) {
     assert.deepEqual([runs, mostRunning], [jobs, concurrency]);
   });
 }
+
+test('[LOAD-1] a flood of locks is rejected early, but not a lock in a given session', async () => {
+  const { registry, cluster, time, run } = raisedHarness();
+  const session = await run(registry.openSession());
+  cluster.fateOf = () => ({ type: 'held' });
+  const options = { timeout: 300 };
+  const flood = () => many(5_000, (at) => endOf(registry.withLock(`lock/${at}`, options, nothing)));
+  await run(Promise.all(flood()));
+  const waiting = flood();
+  const ends: string[] = [];
+  const note = (call: Promise<unknown>) => endOf(call).then((end) => ends.push(end));
+  const later = [
+    note(registry.withLock('other', options, nothing)),
+    note(registry.acquire('another', options)),
+    note(registry.withLock('in a session', { ...options, session }, nothing)),
+  ];
+  await time.advance(100);
+  assert.deepEqual(ends, ['timeout, not-applied, overloaded', 'timeout, not-applied, overloaded']);
+  await run(Promise.all([...waiting, ...later]));
+});

@@ -12,6 +12,8 @@ export class AbortAges {
   #watched: CallDeadline[] = [];
   /** The signal of the latest call that ended in time. */
   #latest: StopSignal | undefined = undefined;
+  /** The signal of the latest aborted call. A batch that was cancelled counts as one caller. */
+  #lastAborted: StopSignal | undefined = undefined;
 
   /** Call it for each call that ends. Returns whether its signal has aborted. */
   note(deadline: CallDeadline, nowMs: number, wasSent = false): boolean {
@@ -19,7 +21,8 @@ export class AbortAges {
     const { signal } = deadline;
     if (signal === undefined) return false;
     if (signal.aborted) {
-      this.#add(deadline, nowMs);
+      if (signal !== this.#lastAborted) this.#add(deadline, nowMs);
+      this.#lastAborted = signal;
       return true;
     }
     // This call has outlasted the aborted ones, so their time does not hold for all signals.
@@ -45,7 +48,7 @@ export class AbortAges {
   reset(): void {
     this.#count = this.#greatestMs = 0;
     this.#watched = [];
-    this.#latest = undefined;
+    this.#latest = this.#lastAborted = undefined;
   }
 
   #add(deadline: CallDeadline, nowMs: number): void {

@@ -32,6 +32,8 @@ const SHORT_QUEUE_SHARE = 0.005;
 const MAX_IN_FLIGHT_SHARE = 0.65;
 /** A longer timeout gets no larger window, since that would delay the calls of others. */
 const USUAL_TIMEOUT_MS = 5_000;
+/** With less time, a flood can fail before its rate is known. With more, that is an outage. */
+const SHORT_TIMEOUT_MS = 2_500;
 /** How many iterations of a busy process's event loop a response takes. */
 const FLIGHT_ITERATIONS = 6;
 /** A rate is measured over at least this time, and this many calls. */
@@ -44,6 +46,8 @@ const RESERVE_SHARE = 0.1;
 const MAX_RESERVE_MS = 500;
 /** The share of its time that a new call may wait once the window sheds calls. */
 const SHEDDING_SHARE = 0.1;
+/** The most calls that wait then. The garbage of 50,000 took a seventh of the rate of puts. */
+const SHEDDING_CALLS = 2_048;
 /** The weight of one response in the average time in flight, as in TCP. */
 const FLIGHT_GAIN = 1 / 8;
 
@@ -108,6 +112,11 @@ export class CallWindow {
     return this.#capacityPerMs < Infinity;
   }
 
+  /** Whether `mayWait` may reject a call. */
+  get isSelective(): boolean {
+    return this.isSaturated || this.#shedsBelowMs > 0;
+  }
+
   /** Whether calls fail in numbers: sent ones time out, or a whole window of new ones was shed. */
   get isFailing(): boolean {
     return this.#period?.hasTimeouts === true || this.#shed > this.#sizes.max;
@@ -164,13 +173,7 @@ export class CallWindow {
     if (isTimed) this.#flightMs += FLIGHT_GAIN * (tookMs - this.#flightMs);
     const period = (this.#period ??= newPeriod(nowMs, load));
     period.peak = Math.max(period.peak, load);
-    if (isLate) {
-      // No call takes its place, since the node may still have to apply it.
-      this.#size = Math.max(min, Math.min(this.size - 1, load));
-      period.hasTimeouts = true;
-      if (this.isSaturated) this.#failedAtMs = nowMs;
-      return;
-    }
+    if (isLate) return this.#noteLate(period, load, deadline, nowMs);
     const calls = Math.max(PERIOD_CALLS, Math.min(period.calls, this.size));
     if (++period.served < calls || nowMs - period.sinceMs < PERIOD_MS) return;
     if (period.peak < min) return this.#reset();
@@ -190,7 +193,9 @@ export class CallWindow {
     const nowMs = this.#environment.now();
     const timeoutMs = Math.min(this.endOf(deadline), deadline.deadlineMs - addedMs) - nowMs;
     const waitMs = (load - this.size) / this.#capacityPerMs;
-    if (timeoutMs < this.#shedsBelowMs && waitMs > SHEDDING_SHARE * timeoutMs) {
+    const isOverload = this.isSaturated || timeoutMs < SHORT_TIMEOUT_MS;
+    const isLong = waitMs > SHEDDING_SHARE * timeoutMs || load - this.size > SHEDDING_CALLS;
+    if (timeoutMs < this.#shedsBelowMs && isOverload && isLong) {
       this.#shed++;
       this.#failedAtMs = nowMs;
       return false;
@@ -223,6 +228,20 @@ export class CallWindow {
     return (MARGIN * (ahead + 1)) / this.#capacityPerMs;
   }
 
+  #noteLate(period: Period, load: number, deadline: CallDeadline, nowMs: number): void {
+    const { min, max } = this.#sizes;
+    // No call takes its place, since the node may still have to apply it.
+    this.#size = Math.max(min, Math.min(this.size - 1, load));
+    period.hasTimeouts = true;
+    const { deadlineMs, timeoutMs = USUAL_TIMEOUT_MS } = deadline;
+    const earlyMs = this.#aborts.earlyMs(deadline);
+    const wasCancelled = earlyMs === 0 && nowMs < deadlineMs;
+    if (wasCancelled) return;
+    const isShortFlood = period.peak + 1 >= max && timeoutMs - earlyMs < SHORT_TIMEOUT_MS;
+    if (isShortFlood) this.#shedBelow(timeoutMs - earlyMs);
+    if (isShortFlood || this.isSaturated) this.#failedAtMs = nowMs;
+  }
+
   /** Whether the time of a response cannot come from this client's own calls. */
   #isNodeSlow({ calls, hasTimeouts }: Period, tookMs: number): boolean {
     if (hasTimeouts) return false;
@@ -234,8 +253,12 @@ export class CallWindow {
     if (neededMs < leftMs) return true;
     // The overload is now certain. In a process that it fills, a second rate may take seconds.
     if (!this.isSaturated && this.#lastRate.isCapacity) this.#capacityPerMs = this.#lastRate.perMs;
-    this.#shedsBelowMs = Math.max(this.#shedsBelowMs, MARGIN * timeoutMs);
+    this.#shedBelow(timeoutMs);
     return false;
+  }
+
+  #shedBelow(timeoutMs: number): void {
+    this.#shedsBelowMs = Math.max(this.#shedsBelowMs, MARGIN * timeoutMs);
   }
 
   #adjustTo(rate: Rate, timeoutMs: number, addedMs = 0): void {

@@ -77,6 +77,7 @@ interface ProposalHost {
 }
 
 export class ProposalCall<T> implements CallOutcome, QueuedWrite {
+  readonly isEssential: boolean;
   readonly #calls: ProposalHost;
   readonly #queue: WriteQueue;
   readonly #proposal: Proposal<T>;
@@ -97,6 +98,7 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
     resolve: (value: T | Promise<T>) => void,
     reject: (error: unknown) => void,
   ) {
+    this.isEssential = isEssential(proposal.command, proposal.session);
     this.#calls = calls;
     this.#queue = queue;
     this.#proposal = proposal;
@@ -113,10 +115,6 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
 
   get deadline(): CallDeadline {
     return this.#proposal.deadline;
-  }
-
-  get isEssential(): boolean {
-    return isEssential(this.#proposal.command, this.#session);
   }
 
   get machine(): string | undefined {

@@ -226,7 +226,8 @@ export class RegistryCalls {
       if (rejection !== undefined) return rejection;
       // A worker sends one command at a time, so behind the backlog it would hardly run any jobs.
       // Behind a long batch it must not, since all writes of its handlers would fail.
-      const mayPass = queue.backlogMs < this.settings.requestTimeoutMs;
+      const { backlogMs } = queue;
+      const mayPass = backlogMs > 0 && backlogMs < this.settings.requestTimeoutMs;
       if (mayPass && WORKER_SESSIONS.has(session)) queue = this.#newQueue();
     }
     const proposal = { command, session, deadline, repeatable, read, mayMove, onInDoubt };

@@ -4,7 +4,7 @@ import { onAbort } from '../../system/index.ts';
 import { CallWindow, REQUEST_WINDOW } from './call-window.ts';
 import { copyOf } from '../link/errors.ts';
 import { extend, type CallDeadline } from '../time/call-deadline.ts';
-import { Alarm, Deadlines } from '../time/deadlines.ts';
+import { Deadlines, type Expiring } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError } from '../time/waiting.ts';
 import type { ActingSession } from './acting-session.ts';
@@ -53,8 +53,6 @@ export class Place {
   /** The length of that attempt. */
   bytes = 0;
   wasHeld = false;
-  /** Since when the write has waited for the window. */
-  waitsSinceMs: number | undefined = undefined;
   /** When the write was sent, if it had to wait. */
   sentAtMs: number | undefined = undefined;
   /**
@@ -62,11 +60,35 @@ export class Place {
    * last of each session, oldest first.
    */
   abandoned: readonly Numbered[] = NONE;
-  /** Cancels the timeout and the abort listener of a `ready` write. */
-  stopWaiting: (() => void) | undefined = undefined;
+  /** Set while a `ready` write waits for its turn. */
+  wait: Wait | undefined = undefined;
 
   constructor(write?: QueuedWrite) {
     this.write = write;
+  }
+}
+
+/** The wait of a `ready` write. It is one object and no closures, since a flood has many. */
+class Wait implements Expiring {
+  readonly deadlineMs: number;
+  slot = -1;
+  /** Since when the write has waited for the window; undefined if it waits for something else. */
+  sinceMs: number | undefined = undefined;
+  /** How many writes of the queue had succeeded when the wait began. */
+  readonly successes: number;
+  ignoreAbort: (() => void) | undefined = undefined;
+  readonly #place: Place;
+  readonly #onDue: (place: Place) => void;
+
+  constructor(place: Place, successes: number, onDue: (place: Place) => void) {
+    this.deadlineMs = place.write!.deadline.deadlineMs;
+    this.successes = successes;
+    this.#place = place;
+    this.#onDue = onDue;
+  }
+
+  expire(): void {
+    this.#onDue(this.#place);
   }
 }
 
@@ -81,7 +103,7 @@ type SendTombstone = (abandoned: Numbered) => Promise<void>;
 export class WriteQueue {
   readonly #environment: ClientEnvironment;
   readonly #sendTombstone: SendTombstone;
-  readonly #deadlines: Deadlines<Alarm>;
+  readonly #deadlines: Deadlines<Wait>;
   readonly #window: CallWindow;
   readonly #rejections: Rejections;
   #length = 0;
@@ -113,13 +135,13 @@ export class WriteQueue {
     this.#rejections = new Rejections(environment, () => outage.rejection('timeout', 'write'));
   }
 
-  /** Whether a new write would wait behind a backlog that has lasted. */
+  /** Whether a new write would wait behind a backlog that has lasted, or has failed calls. */
   get isOverloaded(): boolean {
     const isFull = this.#length >= this.#window.size;
-    return isFull && this.#window.isSaturated && this.#entrance === this.#end;
+    return isFull && this.#window.isSelective && this.#entrance === this.#end;
   }
 
-  /** The time that a new write needs during an overload. */
+  /** The time that a new write needs during an overload; 0 while the rate is unknown. */
   get backlogMs(): number {
     return this.#window.neededMs(this.#length);
   }
@@ -198,7 +220,7 @@ export class WriteQueue {
   release(place: Place): void {
     place.state = 'ready';
     this.advance();
-    if (place.state === 'ready' && place.stopWaiting === undefined) this.#limitWait(place);
+    if (place.state === 'ready' && place.wait === undefined) this.#limitWait(place);
   }
 
   /** Takes back a write that the cluster did not execute, to send it again after `release`. */
@@ -217,7 +239,7 @@ export class WriteQueue {
    */
   leave(place: Place, hasSucceeded: boolean, inDoubt?: Numbered): void {
     const { previous, next } = place;
-    place.stopWaiting?.();
+    this.#stopWaiting(place);
     this.#length--;
     if (place.state === 'sent')
       this.#window.ended(this.#length, place.write!.deadline, place.sentAtMs);
@@ -268,8 +290,8 @@ export class WriteQueue {
   }
 
   #trySend(place: Place, write: QueuedWrite): void {
-    const hasWaited = place.stopWaiting !== undefined || place.wasHeld;
-    if (place.waitsSinceMs !== undefined && write.isEssential) write.renew();
+    const hasWaited = place.wait !== undefined || place.wasHeld;
+    if (place.wait?.sinceMs !== undefined && write.isEssential) write.renew();
     if (hasWaited && this.#isLate(place, write.deadline)) return this.#timeOut(place);
     if (place.abandoned.length > 0 && this.#undecided(place).length > 0) {
       // A tombstone would make the registry reject the earlier writes of its session.
@@ -277,7 +299,7 @@ export class WriteQueue {
       return;
     }
     if (!write.prepare(this.#predecessor?.write!.ordered)) return;
-    place.stopWaiting?.();
+    this.#stopWaiting(place);
     if (hasWaited) place.sentAtMs = this.#environment.now();
     place.state = 'sent';
     place.round = this.#round;
@@ -289,14 +311,14 @@ export class WriteQueue {
     if (write.ordered !== undefined && place.round === this.#round) this.#predecessor = place;
   }
 
-  #isLate({ waitsSinceMs, write }: Place, deadline: CallDeadline): boolean {
-    if (waitsSinceMs === undefined || write!.isEssential)
+  #isLate({ wait, write }: Place, deadline: CallDeadline): boolean {
+    if (wait?.sinceMs === undefined || write!.isEssential)
       return !extend(deadline, this.#environment);
-    return !this.#window.mayStart(this.#inFlight, waitsSinceMs, this.#window.endOf(deadline));
+    return !this.#window.mayStart(this.#inFlight, wait.sinceMs, this.#window.endOf(deadline));
   }
 
   #timeOut(place: Place): void {
-    const isShed = place.waitsSinceMs !== undefined;
+    const isShed = place.wait?.sinceMs !== undefined;
     place.write!.giveUp(isShed ? this.#rejections.error() : notSentInTime(place));
   }
 
@@ -352,31 +374,39 @@ export class WriteQueue {
   /** Ends a write at its deadline or by its signal, unless it is sent first. */
   #limitWait(place: Place): void {
     const write = place.write!;
-    const { deadlineMs, signal } = write.deadline;
-    const abort = (): void => write.giveUp(abortError(signal!, 'the write', SEE_OUTCOME));
-    if (signal?.aborted === true) return abort();
+    const { signal } = write.deadline;
+    if (signal?.aborted === true) return abort(write);
+    const wait = (place.wait = new Wait(place, this.#successes, this.#onDue));
     const isBehindWindow = this.#length > this.#window.size && !place.wasHeld;
-    if (isBehindWindow) place.waitsSinceMs = this.#environment.now();
-    const successes = this.#successes;
-    const timeout = new Alarm(deadlineMs, () => {
-      // A release keeps its place for as long as the writes before it are being served.
-      const stays = write.isEssential && this.#successes > successes;
-      const goesOn = isBehindWindow
-        ? stays && write.renew()
-        : extend(write.deadline, this.#environment);
-      if (!goesOn) return this.#timeOut(place);
-      place.stopWaiting!();
-      this.#limitWait(place);
-    });
-    this.#deadlines.add(timeout);
-    const ignoreAbort = onAbort(signal, abort);
-    place.stopWaiting = () => {
-      place.stopWaiting = place.waitsSinceMs = undefined;
-      ignoreAbort();
-      this.#deadlines.delete(timeout);
-      if (this.#deadlines.size === 0) this.#deadlines.disarm();
-    };
+    if (isBehindWindow) wait.sinceMs = this.#environment.now();
+    this.#deadlines.add(wait);
+    if (signal !== undefined) wait.ignoreAbort = onAbort(signal, () => abort(write));
   }
+
+  readonly #onDue = (place: Place): void => {
+    const write = place.write!;
+    const { sinceMs, successes } = place.wait!;
+    // A release keeps its place for as long as the writes before it are being served.
+    const stays = write.isEssential && this.#successes > successes;
+    const goesOn =
+      sinceMs === undefined ? extend(write.deadline, this.#environment) : stays && write.renew();
+    if (!goesOn) return this.#timeOut(place);
+    this.#stopWaiting(place);
+    this.#limitWait(place);
+  };
+
+  #stopWaiting(place: Place): void {
+    const { wait } = place;
+    if (wait === undefined) return;
+    place.wait = undefined;
+    wait.ignoreAbort?.();
+    this.#deadlines.delete(wait);
+    if (this.#deadlines.size === 0) this.#deadlines.disarm();
+  }
+}
+
+function abort(write: QueuedWrite): void {
+  write.giveUp(abortError(write.deadline.signal!, 'the write', SEE_OUTCOME));
 }
 
 function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {

@@ -32,7 +32,7 @@ export class UpdateBacklog {
   }
 
   #mayWait(ahead: number, deadline: CallDeadline): boolean {
-    if (!this.#window.isSaturated) return true;
+    if (!this.#window.isSelective) return true;
     // All keys advance together, so a quiet key does not wait for the queue of a busy one.
     const load = Math.min(this.#load(), (ahead + 1) * this.#servedKeys());
     return this.#window.mayWait(load, deadline);
