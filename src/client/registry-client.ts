@@ -228,7 +228,7 @@ export class RegistryClient implements Registry {
   }
 
   acquire(name: Key, options: AcquireOptions = {}): Promise<Lock> {
-    return this.#lockCalls.acquire(name, options);
+    return this.#lockCalls.rejection(name, options) ?? this.#lockCalls.acquire(name, options);
   }
 
   unlock(
@@ -247,8 +247,10 @@ export class RegistryClient implements Registry {
   ): Promise<T> {
     // Options after the function are rejected, since ignoring them would drop a `try` silently.
     if (typeof options === 'function')
-      return this.#lockCalls.withLock(name, {}, body === undefined ? options : undefined);
-    return this.#lockCalls.withLock(name, options, body);
+      return this.withLock(name, {}, body === undefined ? options : undefined);
+    return (
+      this.#lockCalls.rejection(name, options) ?? this.#lockCalls.withLock(name, options, body)
+    );
   }
 
   breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {

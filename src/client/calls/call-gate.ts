@@ -44,6 +44,11 @@ export class CallGate {
     return this.#load === 0;
   }
 
+  /** Whether `rejection` may reject a call. */
+  get isOverloaded(): boolean {
+    return this.#load >= this.#window.size && this.#window.isSelective;
+  }
+
   /** Gives the window a fixed size. Waiting calls use new capacity once the next call ends. */
   resize(size: number): void {
     this.#window.resize(size);

@@ -77,6 +77,19 @@ export class LockCalls {
     return this.#warnings.mistakes(this.leaderships);
   }
 
+  /** Like `RegistryCalls.rejection`, for a call that opens a session for its locks. */
+  rejection(names: Key | readonly Key[], options: WithLockOptions): Promise<never> | undefined {
+    if (!this.#openings.isOverloaded) return undefined;
+    try {
+      const request = lockRequest(options);
+      const isBusy = this.#locks.busy.concerns(lockList(names).names[0]!, request);
+      if (isBusy || options.session !== undefined) return undefined;
+      return this.#openings.rejection(deadlineOf(this.#calls, request));
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
     knownOptions('acquire', options);
     const hold = await this.hold(encodeKey(name, 'name'), 'acquire', lockRequest(options));

@@ -77,14 +77,28 @@ export class Updates {
     this.#commit = commit;
   }
 
-  async update(key: Key, change: Change, options: UpdateOptions): Promise<Found> {
-    const name = encodeKey(key);
-    checkChange(change);
-    const requested = this.#calls.deadline(options, 'update');
-    // Rejects an invalid TTL also while the key exists.
-    ttlOf(options);
-    const rejection = this.#backlog.enter(this.#gates.get(name)?.load ?? 0, requested);
-    if (rejection !== undefined) return await rejection;
+  /** This method is not `async`, which would make rejections costly: see `RegistryCalls`. */
+  update(key: Key, change: Change, options: UpdateOptions): Promise<Found> {
+    try {
+      const name = encodeKey(key);
+      checkChange(change);
+      const requested = this.#calls.deadline(options, 'update');
+      // Rejects an invalid TTL also while the key exists.
+      ttlOf(options);
+      const rejection = this.#backlog.enter(this.#gates.get(name)?.load ?? 0, requested);
+      return rejection ?? this.#enqueue(key, name, change, options, requested);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async #enqueue(
+    key: Key,
+    name: ByteString,
+    change: Change,
+    options: UpdateOptions,
+    requested: CallDeadline,
+  ): Promise<Found> {
     const ownKey = typeof key === 'string' ? key : Uint8Array.from(key);
     const ownOptions = { ...options };
     const gate = this.#gateOf(name);
